@@ -167,6 +167,10 @@ enum Mutant
     FenceJudgedByOtherLog, FenceTokenTrusted, FenceFloorUnsynced, FenceFloorOutdated, FenceUnreachableIsLost, FenceSpellingKept,
     FenceSpellingsUnmerged, BareFenceIsDefault,
 
+    // Groups partitioned by key (keys.md)
+    OlderClientRoutesByName, ForeignKeyAccepted, EmptiedPartitionTrustsOldToken, MergeSkipsMissingPage, FollowShowsPartOfVersion,
+    FollowCompleteAfterOnePartition,
+
     // Who is there (src/Quorate.Protocols/Gossip/README.md, by its rules)
     SwimStartForgotten, SwimRefutesAtSame, SwimRefutesByOne, SwimOldWordRevives, SwimAnswersForOthers, SwimUnsentForgiven,
     SwimOneAccuserIsEnough, SwimAwaitsTheMissing, SwimAccusedUntold, SwimFeelsWell, SwimForgetsTheDead, SwimHearsayKills,

@@ -19,7 +19,7 @@ internal interface IFrontendFactory
         throw new InvariantException("PartitionsNeedACatalogue", "this member has no group catalog");
 
     /// <summary>Creates the frontend of a group's partition. Its clients connect through <see cref="PartitionPort"/>.</summary>
-    IFrontend CreatePartitionFrontend(IStateMachine machine, ISessions sessions, Member member, int partition) =>
+    IFrontend CreatePartitionFrontend(IStateMachine machine, ISessions sessions, Member member, int partition, KeyShare keys) =>
         throw new InvariantException("PartitionsNeedACatalogue", "this member has no group catalog");
 
     /// <summary>

@@ -26,6 +26,9 @@ internal sealed record ReplicaAssignment(int Partition, AssignmentState State, s
     /// <summary>Gets the value of <see cref="StorageOptions.EntriesAreVotes"/> for its log.</summary>
     public bool EntriesAreVotes { get; init; }
 
+    /// <summary>Gets the keys that the partition holds, so that it can check them without the catalog.</summary>
+    public KeyShare Keys { get; init; }
+
     /// <summary>Gets how often this store gave the partition up before. The replica adds it to the store's directory id.</summary>
     public uint Incarnation { get; init; }
 
@@ -96,6 +99,12 @@ internal sealed class ReplicaAssignments
             w.UInt32(s.Incarnation);
             w.UInt64(s.FirstBatch);
         }
+        foreach (var s in _assignments.Values.Where(static s => s.Keys.IsByKey))
+        {
+            w.Int32(-s.Partition); // the sign distinguishes this record from that of an incarnation
+            w.Int32(s.Keys.Index);
+            w.Int32(s.Keys.Partitions);
+        }
         w.UInt32(Crc32C.Of(w.Written));
         return w.Written.ToArray();
     }
@@ -134,8 +143,10 @@ internal sealed class ReplicaAssignments
         }
         while (r.Ok && !r.AtEnd)
         {
-            if (Find(r.Int32()) is not { } assignment) return false;
-            _assignments[assignment.Partition] = assignment with { Incarnation = r.UInt32(), FirstBatch = r.UInt64() };
+            int number = r.Int32();
+            if (Find(number < 0 ? -number : number) is not { } assignment) return false;
+            _assignments[assignment.Partition] = number < 0 ? assignment with { Keys = new(r.Int32(), r.Int32()) }
+                : assignment with { Incarnation = r.UInt32(), FirstBatch = r.UInt64() };
         }
         return r.Ok;
     }

@@ -16,7 +16,6 @@ internal static class GroupsCommand
     private static readonly TimeSpan s_reportDelay = TimeSpan.FromSeconds(2);
 
     private static readonly string[] s_levels = [GroupRow.Disk, GroupRow.Mapped, GroupRow.Memory];
-    private static readonly string[] s_modes = [.. Enum.GetValues<QuorateReplication>().Select(GroupJson.NameOf)];
 
     public static Command Create()
     {
@@ -60,6 +59,8 @@ internal static class GroupsCommand
         var name = Name();
         var usual = new QuorateGroupOptions();
         var partitions = Flag.WithDefault("--partitions", "N", usual.Partitions, "Number of partitions (independent logs), 1 to 64");
+        var partitionBy = Flag.WithDefault("--partition-by", "name|key", GroupJson.NameOf(usual.PartitionBy),
+            "Store each map in one partition (name), or spread its entries over all partitions (key)");
         var replicas = Flag.Optional<int?>("--replicas", "N", "Replicas per partition; default: 3, or all members if there are fewer");
         var protocol = Flag.WithDefault("--protocol", "PROTOCOL", usual.Protocol,
             "Replication protocol: raft, multi-paxos, zab, primary-backup or gossip");
@@ -73,30 +74,36 @@ internal static class GroupsCommand
             "Place replicas only on members with this label; zone=a,b matches either value", "--labels");
         var command = new Command("create", "Create a group and wait until it is available.")
         {
-            name, partitions, replicas, protocol, storage, label, replication,
+            name, partitions, partitionBy, replicas, protocol, storage, label, replication,
         };
         command.SetAction(parsed => timeout.Run(parsed, cancelled => options.RunAsync(parsed, async client =>
         {
             string wanted = parsed.GetValue(name)!;
             if (parsed.GetValue(replicas) is < 1) throw new CommandException("--replicas: must be more than 0");
-            string mode = SettingValues.MatchChoice(parsed.GetValue(replication)!, s_modes);
-            if (!s_modes.Contains(mode)) throw new CommandException($"--replication: '{mode}' is neither {string.Join(" nor ", s_modes)}");
-            bool isAsynchronous = mode == GroupJson.NameOf(QuorateReplication.Asynchronous);
+            var mode = Choose<QuorateReplication>(parsed, replication, GroupJson.NameOf);
             await CreateAsync(client, wanted, new()
             {
                 Partitions = parsed.GetValue(partitions), Replicas = parsed.GetValue(replicas) ?? 0,
                 Protocol = SettingValues.MatchChoice(parsed.GetValue(protocol)!, GroupCatalog.Protocols),
                 Storage = SettingValues.MatchChoice(parsed.GetValue(storage)!, s_levels),
                 Labels = LabelsOf(parsed.GetValue(label) ?? []),
-                Replication = isAsynchronous ? QuorateReplication.Asynchronous : QuorateReplication.Synchronous,
+                Replication = mode, PartitionBy = Choose<QuoratePartitionBy>(parsed, partitionBy, GroupJson.NameOf),
             }, cancelled);
-            if (isAsynchronous) Console.Error.WriteLine(DataLossWarning);
+            if (mode == QuorateReplication.Asynchronous) Console.Error.WriteLine(DataLossWarning);
             if (!options.IsJson(parsed)) Console.WriteLine($"created group {wanted}");
             else foreach (var group in await client.Groups.ListAsync(cancelled))
                 if (group.Name == wanted) DataOutput.WriteLine(json => GroupJson.Write(json, group));
             return 0;
         }), () => $"group {parsed.GetValue(name)} is not available yet"));
         return command;
+    }
+
+    private static T Choose<T>(ParseResult parsed, Option<string> option, Func<T, string> nameOf) where T : struct, Enum
+    {
+        string[] names = [.. Enum.GetValues<T>().Select(nameOf)];
+        string given = SettingValues.MatchChoice(parsed.GetValue(option)!, names);
+        return Array.IndexOf(names, given) is >= 0 and var index ? Enum.GetValues<T>()[index]
+            : throw new CommandException($"{option.Name}: '{given}' is neither {string.Join(" nor ", names)}");
     }
 
     private static string LabelsOf(string[] given)
@@ -238,9 +245,10 @@ internal static class GroupsCommand
         foreach (var g in groups)
         {
             string on = string.Join(", ", g.Members) + (g.Labels.Length > 0 ? $" ({g.Labels})" : "");
+            string partitions = Text(g.Partitions) + (g.PartitionBy == QuoratePartitionBy.Key ? ", by key" : "");
             string[] row =
             [
-                g.Name, ProtocolOf(g), g.Storage, Text(g.Partitions), g.Replicas == 0 ? "" : Text(g.Replicas), on,
+                g.Name, ProtocolOf(g), g.Storage, partitions, g.Replicas == 0 ? "" : Text(g.Replicas), on,
                 StateName(g.State), DataOutput.Sanitize(g.Trouble),
             ];
             table.AddRow(row.Select(text => new Text(text)));

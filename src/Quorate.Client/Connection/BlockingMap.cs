@@ -40,7 +40,7 @@ internal sealed class BlockingMap
     public async Task<DataCall?> FindAsync(string key, CancellationToken cancellationToken)
     {
         var call = Begin(key, out _);
-        call.Arguments.Sized(call.Bytes.Written);
+        call.Get(call.Bytes.Written);
         if (await _rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false)) return call;
         call.Recycle();
         return null;

@@ -26,13 +26,14 @@ internal sealed class OutageGuard(PartitionClient client)
 
     private void OnProbeEnded() => Volatile.Write(ref _isProbing, 0);
 
-    /// <summary>A linearizable read of the empty key, which is answered only when the partition has a quorum.</summary>
-    private sealed class Probe(OutageGuard guard, DataRows rows) : Query(rows.Kind, rows.NameBytes, (byte)DataOperation.Get)
+    /// <summary>A linearizable count of no rows, which is answered only when the partition has a quorum.</summary>
+    private sealed class Probe(OutageGuard guard, DataRows rows) : Query(rows.Kind, rows.NameBytes, (byte)DataOperation.Count)
     {
         protected internal override void Write(ByteWriter into)
         {
             default(FenceMark).Write(into);
-            into.Sized([]);
+            into.Sized(KeyRange.None.First);
+            into.Sized(KeyRange.None.End);
         }
 
         protected internal override void OnReply(AnswerCode code, ref ByteReader rest) => guard.OnProbeEnded();

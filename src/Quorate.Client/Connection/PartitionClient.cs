@@ -6,7 +6,8 @@ namespace Quorate.Client;
 
 /// <summary>
 /// Routes the calls of primitives to the partition that holds their names. The default group is always in the root. For other groups, the
-/// first call asks the root, and so does the first call after the group was deleted.
+/// first call asks the root, and so does the first call after the group was deleted. In a group that is partitioned by key, a call with a
+/// key is handed on to a client of the group's <see cref="KeyLayout"/> (keys.md §4).
 /// </summary>
 internal sealed class PartitionClient
 {
@@ -30,13 +31,16 @@ internal sealed class PartitionClient
     public PartitionClient(ConnectedClient client, ConnectedGroup group)
         : this(client, group, slot: 0) => _session = client.Root;
 
-    public PartitionClient(ConnectedClient client, ConnectedGroup group, int slot)
+    public PartitionClient(ConnectedClient client, ConnectedGroup group, int slot, KeyLayout? layout = null)
     {
-        (_client, _slot, Group) = (client, slot, group);
+        (_client, _slot, Layout, Group) = (client, slot, layout, group);
         Calls = new DataCalls(this);
     }
 
     public ConnectedGroup Group { get; }
+
+    /// <summary>Gets the layout that this client is a partition of, or null for the client of a name.</summary>
+    public KeyLayout? Layout { get; }
 
     /// <summary>Gets the group's name as the cluster spells it, or as the caller spelled it before the first call.</summary>
     public string GroupName => _listedName ?? Group.Name;
@@ -51,6 +55,9 @@ internal sealed class PartitionClient
     public DataCalls Calls { get; }
 
     public FenceRegistrations Fences { get; } = new();
+
+    /// <summary>Gets the fences of keyed primitives, which are registered in every partition that holds keys.</summary>
+    public FenceRegistrations KeyFences { get; } = new();
 
     public OutageGuard Guard => LazyInitializer.EnsureInitialized(ref _guard, () => new OutageGuard(this));
 
@@ -67,15 +74,27 @@ internal sealed class PartitionClient
 
     public ReadConsistency Reads => _client.Reads;
 
+    /// <summary>Gets the client to which calls with this <see cref="Call.KeySlot"/> are currently handed.</summary>
+    public PartitionClient ClientOf(int keySlot) => keySlot >= 0 && Group.Layout is { } layout ? layout.ClientOf(keySlot) : this;
+
     /// <summary>
     /// Posts work from any thread. It runs in the partition's next turn once the route is known. If routing fails, the call receives
     /// <see cref="Call.OnUnavailable"/>. Returns false if the client has ended.
     /// </summary>
     public bool TryPost(Call call, Action<PartitionSession> work)
     {
-        if (_session is { HasEnded: false } session && Volatile.Read(ref _routing) == 0) return TryPost(session, work);
+        bool isDirect = Volatile.Read(ref _routing) == 0;
+        if (Layout is null)
+        {
+            call.NameSlot = _slot;
+            var keyed = ClientOf(call.KeySlot);
+            isDirect &= !Group.IsRerouting;
+            if (isDirect && keyed != this) return keyed.TryPost(call, work);
+        }
+        call.Router = this;
+        if (isDirect && _session is { HasEnded: false } session && MayUse(session, call)) return TryPost(session, work);
         if (Group.Route is not { } route) return false;
-        Interlocked.Increment(ref _routing);
+        CountRouting(1);
         return _client.Root.TryPost(root =>
         {
             RouteReturned(root);
@@ -90,6 +109,7 @@ internal sealed class PartitionClient
     /// </summary>
     public bool TryRepost(PartitionSession? at, Call call, Action<PartitionSession> work)
     {
+        if (RouterOf(call) is { } router) return router.TryRepost(at, call, work);
         if (at is not { Core.IsDeleted: true, Failure: null } || !(_mayBeLost || at.Core.IsReplaced) || _client.HasEnded) return false;
         at.WhenEnded(() =>
         {
@@ -103,10 +123,10 @@ internal sealed class PartitionClient
     /// <summary>Posts the cleanup of a call whose caller stopped waiting. A call that was not routed yet is only forgotten.</summary>
     public void End(Call call, Action<PartitionSession> work)
     {
-        if (Volatile.Read(ref _routing) == 0) _session?.TryPost(work);
+        if (Volatile.Read(ref _routing) == 0) EndRouted(call, work);
         else _client.Root.TryPost(_ =>
         {
-            if (!Group.Route!.Cancel(call)) _session?.TryPost(work);
+            if (!Group.Route!.Cancel(call)) EndRouted(call, work);
         });
     }
 
@@ -139,11 +159,13 @@ internal sealed class PartitionClient
     public void LogWork(int level, string text) => _client.Log.Log(LogEvent.ClientWork, level, text);
 
     /// <summary>Creates the exception for a call whose client was closed or whose group no longer exists.</summary>
-    public Exception Closed()
+    public Exception Closed() => Closed(_session);
+
+    private Exception Closed(PartitionSession? at)
     {
         if (Group.Route is null || _client.HasEnded) return _client.Closed();
-        return _session?.Failure is { } failure ? ConnectedClient.InternalError(failure)
-            : _session is { Core.IsReplaced: true } ? QuorateClusterReplacedException.Of($"the group \"{Group.Name}\"")
+        return at?.Failure is { } failure ? ConnectedClient.InternalError(failure)
+            : at is { Core.IsReplaced: true } ? QuorateClusterReplacedException.Of($"the group \"{Group.Name}\"")
             : new QuorateException($"The data of the group \"{Group.Name}\" was lost during this call. Either the group was deleted, "
                 + "or it is not stored on disk and its members restarted.");
     }
@@ -152,7 +174,7 @@ internal sealed class PartitionClient
     public Exception Unavailable(PartitionSession? at, string reason)
     {
         if (Group.Route is not { } route) return _client.Unavailable(reason);
-        if (_client.HasEnded || at?.Core.IsClosed == true) return Closed();
+        if (_client.HasEnded || at?.Core.IsClosed == true) return Closed(at);
         if (at is null) return Unrouted(route, reason);
         if (at.Core.LoginError is { Length: > 0 } denied) return _client.NotAllowed(denied);
         return new QuorateUnavailableException(FormattableString.Invariant(
@@ -171,10 +193,30 @@ internal sealed class PartitionClient
             $"{(reason.Length > 0 ? ": " + RefusalTexts.RewordPhrases(reason) : "")}. \"quorate groups\" shows the group's progress."),
         RouteFailure.Gossip => new GossipGroupException(
             $"The group \"{Group.Name}\" uses the gossip protocol and has no partitions. Use GetGossip or \"quorate gossip\"."),
+        RouteFailure.Recreated => new QuorateException($"The group \"{Group.Name}\" was deleted and created again during this call."),
         RouteFailure.NotAllowed => RefusalTexts.NotAllowed(reason),
         RouteFailure.Refused => new QuorateException($"Cannot look up the group \"{Group.Name}\": {reason}."),
         _ => _client.Unavailable(reason),
     };
+
+    /// <summary>The partition of a name is the wrong one for keys if its group is partitioned by key.</summary>
+    private bool MayUse(PartitionSession session, Call call) =>
+        call is not LayoutLookup && (call.KeySlot == Call.NoKey || Layout is not null || !session.IsByKey);
+
+    /// <summary>Gets the client to which this one has handed a call, or null.</summary>
+    private PartitionClient? RouterOf(Call call) => call.Router == this ? null : (PartitionClient?)call.Router;
+
+    private void EndRouted(Call call, Action<PartitionSession> work)
+    {
+        if (RouterOf(call) is { } router) router.End(call, work);
+        else _session?.TryPost(work);
+    }
+
+    private void CountRouting(int change)
+    {
+        Layout?.CountRouting(change);
+        Interlocked.Add(ref _routing, change);
+    }
 
     /// <summary>A call that may be posted again must never also be reported as not posted.</summary>
     private bool TryPost(PartitionSession session, Action<PartitionSession> work)
@@ -190,7 +232,7 @@ internal sealed class PartitionClient
         if (_session is { HasEnded: true } over) over.Drain();
         while (_returned.TryDequeue(out var call))
         {
-            Interlocked.Increment(ref _routing);
+            CountRouting(1);
             Find(root, Group.Route!, call);
         }
     }
@@ -202,7 +244,7 @@ internal sealed class PartitionClient
     /// <summary>Routes a call. Called on the root's thread.</summary>
     private void Find(PartitionSession root, GroupRoute route, PendingRoute call)
     {
-        if (route.Group is { } known && _client.Find(NumberIn(known)) is { HasEnded: true }) route.Group = null; // it was deleted
+        if (route.Group is { } known && call.MayBeDeleted(known)) route.Group = null;
         root.Core.Routes.Find(route, call);
     }
 
@@ -211,22 +253,60 @@ internal sealed class PartitionClient
     private GroupPartition PartitionIn(GroupRow group) => group.Partitions[GroupRow.PartitionOf(_slot, group.Partitions.Count)];
 
     /// <summary>A call that waits for the root to report its partition.</summary>
-    private sealed class PendingRoute(PartitionClient to, Call call, Action<PartitionSession> work) : RoutedCall(call)
+    private sealed class PendingRoute(PartitionClient first, Call call, Action<PartitionSession> work) : RoutedCall(call)
     {
-        protected internal override bool MustWait(GroupRow group) => to.IsBeingRecreated(group);
+        private PartitionClient _to = first;
+
+        /// <summary>Determines whether the group must be looked up again. On disk, a partition ends only with its group.</summary>
+        public bool MayBeDeleted(GroupRow known)
+        {
+            Select(known);
+            return _to._client.Find(_to.NumberIn(known)) is { HasEnded: true }
+                || ((Call is LayoutLookup || !known.IsVolatile) && _to.Group.Layout is { MayBeOutdated: true });
+        }
+
+        protected internal override bool MustWait(GroupRow group) =>
+            Select(group) && Call is not LayoutLookup && _to.IsBeingRecreated(group);
 
         protected internal override void OnFound(GroupRow group)
         {
-            to._listedName = group.Name;
-            to._mayBeLost = group.Storage != GroupRow.Disk;
-            var session = to._client.Open(to.NumberIn(group));
-            if (session is not null) to._session = session;
-            bool exists = session is not null && to.TryPost(session, work);
+            if (!Select(group))
+            {
+                _to.Group.Route!.Fail(this, RouteFailure.Recreated);
+                return;
+            }
+            _to._listedName = group.Name;
+            _to._mayBeLost = group.IsVolatile;
+            var session = Call is LayoutLookup ? _to._client.Root : Open(group);
+            bool exists = session is not null && _to.TryPost(session, work);
             OnEnded();
             if (!exists) Call.OnUnavailable("");
         }
 
-        protected internal override void OnEnded() => Interlocked.Decrement(ref to._routing);
+        protected internal override void OnEnded() => _to.CountRouting(-1);
+
+        private PartitionSession? Open(GroupRow group)
+        {
+            if (_to._client.Open(_to.NumberIn(group)) is not { } session) return null;
+            session.IsByKey = group.IsByKey;
+            return _to._session = session;
+        }
+
+        /// <summary>Hands the call to the client that serves it in this group. Returns false if it was planned for another group.</summary>
+        private bool Select(GroupRow row)
+        {
+            var group = _to.Group;
+            group.Adopt(row);
+            if (Call.KeySlot == Call.AllKeys) return !row.IsByKey;
+            if (Call.KeySlot == Call.NoKey) return _to.Layout is null || _to.Layout == group.Layout;
+            var next = group.PartitionAt(Call.NameSlot).ClientOf(Call.KeySlot);
+            if (next == _to) return true;
+            next.CountRouting(1); // first, so that later calls keep waiting behind this one
+            Call.Router = next;
+            _to.CountRouting(-1);
+            _to = next;
+            return true;
+        }
     }
 }
 

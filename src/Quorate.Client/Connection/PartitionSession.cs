@@ -50,6 +50,9 @@ internal sealed class PartitionSession : ILoopClient
     /// <summary>Gets the partition's number, which is 0 for the root.</summary>
     public int Partition { get; }
 
+    /// <summary>Gets or sets whether the partition's group is partitioned by key. It is set before any call can use the session.</summary>
+    public bool IsByKey { get; set; }
+
     /// <summary>Gets the lease that covers the grants of this turn. Used only on the client's thread.</summary>
     public Lease Lease
     {

@@ -5,6 +5,18 @@ namespace Quorate.Client.Core;
 /// <summary>An operation that a caller waits for. Its callbacks run inside the core's turns and may start new calls.</summary>
 internal abstract class Call
 {
+    /// <summary>Values of <see cref="KeySlot"/>: the call goes to the partition that it is posted to, or covers a range of keys.</summary>
+    public const int NoKey = -1, AllKeys = -2;
+
+    /// <summary>Gets or sets the slot of the call's key, which places the call in a group partitioned by key (keys.md §4).</summary>
+    public int KeySlot { get; set; } = NoKey;
+
+    /// <summary>Gets or sets the slot of the primitive's name, which places the call in any other group.</summary>
+    internal int NameSlot { get; set; }
+
+    /// <summary>Gets or sets the router that is responsible for the call. The core does not use it.</summary>
+    internal object? Router { get; set; }
+
     /// <summary>
     /// Gets or sets whether the call outlasts any outage, because its caller can cancel it. Otherwise it ends with
     /// <see cref="OnUnavailable"/> when no member has responded for one session timeout.

@@ -40,10 +40,10 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         SendQuery(route);
     }
 
-    private void SendQuery(GroupRoute route)
+    private void SendQuery(GroupRoute route, GroupOperation operation = GroupOperation.Describe)
     {
         route.NextQueryAt = Instant.Never;
-        queries.Submit(new RouteQuery(this, route) { WaitsIndefinitely = true });
+        queries.Submit(new RouteQuery(this, route, operation) { WaitsIndefinitely = true });
     }
 
     /// <summary>Fails the calls that have timed out, and repeats the queries that are due. The error is empty while served.</summary>
@@ -66,7 +66,7 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         foreach (var route in routes) route.FailAll(RouteFailure.Unavailable, reason);
     }
 
-    private void OnRouteReply(GroupRoute route, AnswerCode code, ref ByteReader r)
+    private void OnRouteReply(GroupRoute route, GroupOperation operation, AnswerCode code, ref ByteReader r)
     {
         if (!_routes.Contains(route)) return;
         if (code == AnswerCode.Busy)
@@ -76,7 +76,8 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
         }
         if (code != AnswerCode.Done)
         {
-            Fail(route, code == AnswerCode.NotAllowed ? RouteFailure.NotAllowed : RouteFailure.Refused, r.Text());
+            if (operation == GroupOperation.Describe) SendQuery(route, GroupOperation.Read); // for an older member
+            else Fail(route, code == AnswerCode.NotAllowed ? RouteFailure.NotAllowed : RouteFailure.Refused, r.Text());
             return;
         }
         int count = r.Count(1);
@@ -100,12 +101,13 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
     }
 
     /// <summary>Reads a group's row in the catalog.</summary>
-    private sealed class RouteQuery(GroupResolver resolver, GroupRoute route)
-        : Query(PrimitiveKind.Groups, Encoding.UTF8.GetBytes(GroupRow.CatalogName), (byte)GroupOperation.Read)
+    private sealed class RouteQuery(GroupResolver resolver, GroupRoute route, GroupOperation operation)
+        : Query(PrimitiveKind.Groups, Encoding.UTF8.GetBytes(GroupRow.CatalogName), (byte)operation)
     {
         protected internal override void Write(ByteWriter into) => into.Text(route.Name);
 
-        protected internal override void OnReply(AnswerCode code, ref ByteReader rest) => resolver.OnRouteReply(route, code, ref rest);
+        protected internal override void OnReply(AnswerCode code, ref ByteReader rest) =>
+            resolver.OnRouteReply(route, (GroupOperation)Operation, code, ref rest);
 
         protected internal override void OnUnavailable(string reason)
         {

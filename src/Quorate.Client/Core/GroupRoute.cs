@@ -24,6 +24,9 @@ internal enum RouteFailure : byte
 
     /// <summary>It is a gossip group, which has no partitions.</summary>
     Gossip,
+
+    /// <summary>The call was planned for a group that has been deleted and created again since.</summary>
+    Recreated,
 }
 
 /// <summary>A call that waits until the partition of its primitive is known.</summary>
@@ -134,6 +137,13 @@ internal sealed class GroupRoute(string name)
             LastFailure = PendingReason is null || connectionError.Length > 0 ? RouteFailure.Unavailable : RouteFailure.Creating;
             Fail(late, LastFailure == RouteFailure.Creating ? PendingReason! : connectionError);
         }
+    }
+
+    /// <summary>Fails a call that has left the queue.</summary>
+    internal void Fail(RoutedCall call, RouteFailure end)
+    {
+        LastFailure = end;
+        Fail(call, "");
     }
 
     private static void Fail(RoutedCall call, string reason)

@@ -15,6 +15,8 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     /// <summary>The clients by slot (partitions.md §1). Names in one slot always share a partition.</summary>
     private readonly PartitionClient?[] _bySlot;
 
+    private volatile KeyLayout? _layout, _formerLayout;
+
     /// <summary>Creates the default group, whose names are all in the root partition.</summary>
     public ConnectedGroup(ConnectedClient client)
     {
@@ -32,6 +34,20 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     public GroupRoute? Route { get; }
 
     public override string Name { get; }
+
+    /// <summary>Gets the partitions if the group was partitioned by key when it was last looked up, and otherwise null.</summary>
+    public KeyLayout? Layout => _layout;
+
+    /// <summary>Gets whether calls that were posted to an earlier layout are still being routed, so that others must follow them.</summary>
+    public bool IsRerouting => _formerLayout is { IsRouting: true };
+
+    /// <summary>Records how the group is partitioned. Called on the root's thread.</summary>
+    public void Adopt(GroupRow row)
+    {
+        if (_layout?.TryContinue(row, _client.Identity.Generation) == true) return;
+        _formerLayout = _layout ?? _formerLayout;
+        _layout = row.IsByKey ? new KeyLayout(_client, this, row) : null;
+    }
 
     public override QuorateLock GetLock(string name) =>
         new ConnectedLock(new WaitQueueClient(PartitionOf(name), PrimitiveKind.Lock, name, "lock"));

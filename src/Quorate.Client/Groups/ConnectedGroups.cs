@@ -21,6 +21,7 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         ArgumentException.ThrowIfNullOrEmpty(options.Protocol, nameof(options));
         ArgumentException.ThrowIfNullOrEmpty(options.Storage, nameof(options));
         ArgumentNullException.ThrowIfNull(options.Labels, nameof(options));
+        if (!Enum.IsDefined(options.PartitionBy)) throw new ArgumentException("PartitionBy must be Name or Key.", nameof(options));
         var labels = Labels.Parse(options.Labels, isChoice: true, out string reason)
             ?? throw new ArgumentException(reason, nameof(options));
         long until = Deadline(cancellationToken);
@@ -32,7 +33,7 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         call.Arguments.Int32(options.Replicas);
         call.Arguments.Text(options.Storage);
         call.Arguments.Bool(options.Replication == QuorateReplication.Asynchronous);
-        if (labels.Length > 0) Labels.Write(call.Arguments, labels);
+        GroupRow.WriteOptions(call.Arguments, labels, options.PartitionBy == QuoratePartitionBy.Key);
         await RunAsync(call, GroupOperation.Create, "create", cancellationToken).ConfigureAwait(false);
         call.Recycle();
         var created = await WaitWhileAsync(
@@ -123,6 +124,7 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         {
             Storage = row.Storage, Labels = Labels.Text(row.Labels),
             Replication = row.IsAsynchronous ? QuorateReplication.Asynchronous : QuorateReplication.Synchronous,
+            PartitionBy = row.IsByKey ? QuoratePartitionBy.Key : QuoratePartitionBy.Name,
         };
     }
 
@@ -139,15 +141,8 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
     private Task[] ConnectAll(string name, int partitions, CancellationToken cancellationToken)
     {
         var group = (ConnectedGroup)client.GetGroup(name);
-        var connecting = new List<Task>();
-        if (partitions == 0) return []; // a gossip group has no partitions and no leader
-        for (int slot = 0, next = 0; slot < GroupRow.Slots; slot++)
-        {
-            if (GroupRow.PartitionOf(slot, partitions) < next) continue;
-            next++;
-            connecting.Add(ConnectWait.WaitAsync(group.PartitionAt(slot), cancellationToken));
-        }
-        return [.. connecting];
+        var firstSlots = Enumerable.Range(0, partitions).Select(index => GroupRow.FirstSlotOf(index, partitions));
+        return [.. firstSlots.Select(slot => ConnectWait.WaitAsync(group.PartitionAt(slot), cancellationToken))];
     }
 
     /// <summary>Polls a group until the condition no longer holds. Returns null if the group does not exist.</summary>
@@ -178,9 +173,22 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
 
     private async Task<IReadOnlyList<GroupRow>> ReadAsync(string name, CancellationToken cancellationToken)
     {
+        try
+        {
+            return await ReadAsync(GroupOperation.Describe, name, cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception refused) when (refused is QuorateNotAllowedException || refused.GetType() == typeof(InvalidOperationException))
+        {
+            // An older member does not know the operation. Any other refusal is repeated by this read.
+            return await ReadAsync(GroupOperation.Read, name, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<IReadOnlyList<GroupRow>> ReadAsync(GroupOperation operation, string name, CancellationToken cancellationToken)
+    {
         var call = _rows.Client.Calls.Begin(_rows);
         call.Arguments.Text(name);
-        await RunAsync(call, GroupOperation.Read, "read", cancellationToken).ConfigureAwait(false);
+        await RunAsync(call, operation, "read", cancellationToken).ConfigureAwait(false);
         var groups = Decode(call.Bytes.Written) ?? throw _rows.Unreadable();
         call.Recycle();
         return groups;

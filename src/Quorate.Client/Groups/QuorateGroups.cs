@@ -130,6 +130,22 @@ public sealed class QuorateGroupOptions
 
     /// <summary>Gets or sets whether a <c>primary-backup</c> group replicates writes synchronously or asynchronously.</summary>
     public QuorateReplication Replication { get; set; }
+
+    /// <summary>Gets or sets whether a map is stored in one partition (the default) or spread over all partitions.</summary>
+    public QuoratePartitionBy PartitionBy { get; set; }
+}
+
+/// <summary>Specifies how a group distributes its data over its partitions.</summary>
+[Experimental("QUORATE001")]
+public enum QuoratePartitionBy
+{
+    /// <summary>Each primitive is stored entirely in one partition, which its name determines.</summary>
+    Name,
+
+    /// <summary>
+    /// The entries of maps, sets and multimaps are spread over all partitions by a hash of their key. Other primitives are placed by name.
+    /// </summary>
+    Key,
 }
 
 /// <summary>
@@ -173,6 +189,9 @@ public sealed record QuorateGroupView(
 
     /// <summary>Gets the replication mode, synchronous or asynchronous. It applies only to <c>primary-backup</c> groups.</summary>
     public QuorateReplication Replication { get; init; }
+
+    /// <summary>Gets whether the group is partitioned by name or by key.</summary>
+    public QuoratePartitionBy PartitionBy { get; init; }
 }
 
 /// <summary>Specifies the lifecycle state of a partition group.</summary>

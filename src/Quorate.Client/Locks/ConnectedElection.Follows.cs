@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using Quorate.Client.Core;
 using Quorate.Wire;
 
 namespace Quorate.Client;
@@ -17,7 +18,7 @@ internal sealed partial class ConnectedElection
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         using var follow = FollowedRows.Begin(
-            client, PrimitiveKind.Election, Encoding.UTF8.GetBytes(Name), s_entries, cancellationToken, isListed: false);
+            new DataRows(client, PrimitiveKind.Election, Name), s_entries, cancellationToken, isListed: false);
         var tracker = new LeaderTracker();
         var leaders = new List<Holder?>();
         for (int generation = client.Generation; ;)

@@ -4,7 +4,7 @@ namespace Quorate.Client;
 
 /// <summary>
 /// Registers a fence with a partition before its first operation there (primitives.md §4). From then on, the members reject earlier holders
-/// of that lock.
+/// of that lock. For a keyed primitive in a group that is partitioned by key, it registers the fence with every partition (keys.md §6).
 /// </summary>
 internal sealed class FenceRegistration
 {
@@ -16,6 +16,9 @@ internal sealed class FenceRegistration
 
     /// <summary>The session of the partition that confirmed the fence. A group that was deleted and recreated does not know it.</summary>
     private volatile PartitionSession? _registeredAt;
+
+    /// <summary>The layout in all of whose partitions the fence was confirmed.</summary>
+    private volatile KeyLayout? _registeredIn;
 
     public FenceRegistration(Fence fence, int generation)
     {
@@ -29,7 +32,8 @@ internal sealed class FenceRegistration
     /// <summary>Gets the generation of the cluster in which the fence was first used. Its token means nothing in a later one.</summary>
     public int Generation { get; }
 
-    public bool IsRegistered => _registeredAt is { HasEnded: false };
+    public bool IsRegistered =>
+        _registeredIn is { } layout ? layout == _first!.Client.Group.Layout : _registeredAt is { HasEnded: false };
 
     public FenceMark Mark => new() { Kind = _kind, Name = _name, Token = Fence.Token };
 
@@ -39,7 +43,7 @@ internal sealed class FenceRegistration
 
     public Task RegisterAsync(DataRows rows, CancellationToken cancellationToken)
     {
-        _first ??= rows.WithoutTimeout();
+        _first ??= rows.Whole().WithoutTimeout();
         return _registering.RunAsync(rows, cancellationToken);
     }
 
@@ -60,12 +64,20 @@ internal sealed class FenceRegistration
     private async Task SendAsync()
     {
         if (IsRegistered) return; // registered since the caller checked
-        var rows = _first!;
+        var parts = await _first!.SplitAsync(default).ConfigureAwait(false);
+        var sessions = await Task.WhenAll(parts.Select(MarkAsync)).ConfigureAwait(false);
+        var layout = parts[0].Client.Layout;
+        (_registeredAt, _registeredIn) = (layout is null ? sessions[0] : null, layout);
+    }
+
+    private async Task<PartitionSession?> MarkAsync(DataRows rows)
+    {
         var call = rows.Begin();
         call.Generation = Generation;
         await call.Start(DataOperation.Mark, "fence", default).ConfigureAwait(false);
-        _registeredAt = call.Session;
+        var session = call.Session;
         call.Recycle();
+        return session;
     }
 }
 

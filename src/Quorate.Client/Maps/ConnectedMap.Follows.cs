@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using Quorate.Client.Core;
 
 namespace Quorate.Client;
 
@@ -36,7 +37,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>
     {
         byte[] only = keys.BytesOf(key);
         var part = range.Contains(only) ? new KeyRange(only, [.. only, 0], false) : KeyRange.All with { Last = [] };
-        using var follow = await rows.FollowAsync(part, cancellationToken).ConfigureAwait(false);
+        using var follow = await rows.ForKey(only).FollowAsync(part, cancellationToken).ConfigureAwait(false);
         var changes = new List<MapChange<TKey, TValue>>();
         while (true)
         {

@@ -39,7 +39,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     {
         var call = rows.Begin();
         if (!WriteKey(call, key)) return null;
-        call.Arguments.Sized(call.Bytes.Written);
+        call.Get(call.Bytes.Written);
         bool exists = await rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false);
         var entry = exists ? EntryOf(call, key) : null;
         call.Recycle();

@@ -22,11 +22,13 @@ internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMu
 
     public override async Task<bool> AddAsync(TKey key, TValue value, CancellationToken cancellationToken = default)
     {
-        var call = rows.Begin();
-        _keys.WriteFirst(key, call.Bytes);
+        var range = RangeOf(key);
+        var ofKey = rows.ForKey(range.First);
+        var call = ofKey.Begin();
+        call.Bytes.Bytes(range.First);
         _values.Write(value, call.Bytes);
         call.Change(new DataChange { Action = DataAction.Set, Condition = DataCondition.IsAbsent, Key = call.Bytes.Written });
-        bool done = await rows.ChangeAsync(call, "add", cancellationToken).ConfigureAwait(false);
+        bool done = await ofKey.ChangeAsync(call, "add", cancellationToken).ConfigureAwait(false);
         call.Recycle();
         return done;
     }
@@ -34,13 +36,15 @@ internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMu
     public override async Task<bool> RemoveAsync(TKey key, TValue value, CancellationToken cancellationToken = default)
     {
         var range = RangeOf(key);
-        return await _values.RemoveAsync(range, [.. range.First, .. _values.BytesOf(value)], cancellationToken).ConfigureAwait(false);
+        byte[] pair = [.. range.First, .. _values.BytesOf(value)];
+        return await _values.RemoveAsync(rows.ForKey(range.First), range, pair, cancellationToken).ConfigureAwait(false);
     }
 
     public override async Task<bool> RemoveAllAsync(TKey key, CancellationToken cancellationToken = default)
     {
         var range = RangeOf(key);
-        return await rows.RemoveAsync(range.First, range.End, "remove_all", cancellationToken).ConfigureAwait(false) > 0;
+        return await rows.ForKey(range.First).RemoveAsync(range.First, range.End, "remove_all", cancellationToken)
+            .ConfigureAwait(false) > 0;
     }
 
     public override async Task<IReadOnlyList<TValue>> GetAsync(TKey key, CancellationToken cancellationToken = default)
@@ -49,7 +53,7 @@ internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMu
         int length = range.First.Length;
         var values = new List<Decoded<TValue>>();
         var read = RowPages.ReadAsync(
-            rows, range, withValues: false, "get", (whole, _, _) => _values.Read(whole[length..]), cancellationToken);
+            rows.ForKey(range.First), range, withValues: false, "get", (whole, _, _) => _values.Read(whole[length..]), cancellationToken);
         await foreach (var value in read.ConfigureAwait(false)) values.Add(value);
         return DecodedList<TValue>.Of(values);
     }

@@ -30,12 +30,12 @@ internal sealed partial class ConnectedSet<T>(DataRows rows) : QuorateSet<T> whe
     }
 
     public override async Task<bool> RemoveAsync(T item, CancellationToken cancellationToken = default) =>
-        await Items.RemoveAsync(KeyRange.All, KeyOf(item), cancellationToken).ConfigureAwait(false);
+        await Items.RemoveAsync(rows, KeyRange.All, KeyOf(item), cancellationToken).ConfigureAwait(false);
 
     public override async Task<bool> ContainsAsync(T item, CancellationToken cancellationToken = default)
     {
         var call = Begin(item);
-        call.Arguments.Sized(call.Bytes.Written);
+        call.Get(call.Bytes.Written);
         bool exists = await rows.RunAsync(call, DataOperation.Get, "contains", cancellationToken).ConfigureAwait(false);
         call.Recycle();
         return exists;

@@ -1,4 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
+using Quorate.Client.Core;
 using Quorate.Wire;
 
 namespace Quorate.Client;

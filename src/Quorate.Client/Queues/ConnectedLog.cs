@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using Quorate.Client.Core;
 using Quorate.Wire;
 
 namespace Quorate.Client;
@@ -119,7 +120,7 @@ internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) :
     }
 
     private async IAsyncEnumerable<Message<T>> ReadAsync(
-        FollowedRows follow, List<Message<T>> messages, long next, CancellationToken subscribed,
+        IRowFollow follow, List<Message<T>> messages, long next, CancellationToken subscribed,
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {
         using var followed = follow;

@@ -55,6 +55,9 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     /// <summary>Gets or sets the views that a transaction's command works on, or null for any other call.</summary>
     public IReadOnlyList<DataRows>? Parts { get; set; }
 
+    /// <summary>Gets the <see cref="Call.KeySlot"/>. It begins as that of the view.</summary>
+    private int KeySlot { get; set; }
+
     /// <summary>Gets the write's <see cref="Command.Version"/>.</summary>
     public long Version => _write.Version;
 
@@ -63,24 +66,36 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
         _rows = rows;
         Session = null;
         Parts = null;
-        (Generation, Timeout) = (rows.Generation, rows.Timeout);
+        (Generation, Timeout, KeySlot) = (rows.Generation, rows.Timeout, rows.KeySlot);
         Arguments.Clear();
         Bytes.Clear();
     }
 
     /// <summary>Writes the arguments for a single change.</summary>
-    public void Change(in DataChange change) => change.WriteAsList(Arguments);
+    public void Change(in DataChange change)
+    {
+        if (change.Action != DataAction.RemoveRange) KeySlot = _rows.SlotOf(change.Key);
+        _rows.WriteChange(change, Arguments);
+    }
+
+    /// <summary>Writes the arguments for reading a single row.</summary>
+    public void Get(ReadOnlySpan<byte> key)
+    {
+        KeySlot = _rows.SlotOf(key);
+        Arguments.Sized(key);
+    }
 
     /// <summary>Sends the call. The result is false if the condition fails or the row does not exist. Other failures throw.</summary>
     public ValueTask<bool> Start(DataOperation operation, string verb, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
         RequestSize.Check(Arguments.Length, _rows.Kind == PrimitiveKind.Transaction ? "The transaction has" : "The key and value have");
-        if (_rows.FailsFast) _client.Guard.ThrowIfDown(_rows, Timeout!.Value);
+        if (_rows.FailsFast) _client.ClientOf(KeySlot).Guard.ThrowIfDown(_rows, Timeout!.Value);
         _measurement = Telemetry.HasListeners ? Telemetry.Begin(_rows.OperationName(verb), _rows.Name, _client) : null;
         bool isRead = _isReading = IsRead(operation), isWaitedFor = _isWaitedFor = Blocking.IsActive;
         Call call = isRead ? _read.Prepare(_rows, operation) : _write.Prepare(_rows, operation);
         (call.WaitsIndefinitely, call.Generation) = (cancellationToken.CanBeCanceled || Timeout is not null, Generation);
+        call.KeySlot = KeySlot;
         if (!_client.TryPost(call, isRead ? _sendQuery : _sendCommand)) Fail(_client.Closed());
         _canceling = cancellationToken.UnsafeRegister(static (call, canceled) => ((DataCall)call!).Cancel(canceled), this);
         _fenceEnding = _rows.FenceEnded.UnsafeRegister(static call => ((DataCall)call!).OnFenceEnded(), this);
@@ -229,8 +244,8 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     {
         if (!TrySettle()) return;
         var timeout = Timeout!.Value;
-        if (_rows.FailsFast) _client.Guard.OnTimeout(_rows);
-        var unanswered = _client.TimedOut(_rows.ToString(), timeout);
+        if (_rows.FailsFast) _client.ClientOf(KeySlot).Guard.OnTimeout(_rows);
+        var unanswered = _client.ClientOf(KeySlot).TimedOut(_rows.ToString(), timeout);
         _client.End(_isReading ? _read : _write, at => at.Core.Queries.Cancel(_read));
         if (Session is not { } session) Throw(unanswered);
         else session.Deliver(at =>

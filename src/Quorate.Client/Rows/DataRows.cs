@@ -1,4 +1,5 @@
 using System.Text;
+using Quorate.Client.Core;
 using Quorate.Wire;
 
 namespace Quorate.Client;
@@ -6,6 +7,8 @@ namespace Quorate.Client;
 /// <summary>A view of one primitive's rows: its name, fence, read consistency and timeout.</summary>
 internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, string name)
 {
+    private PartitionClient? _partition;
+
     public PrimitiveKind Kind => kind;
     public string Name => name;
     public byte[] NameBytes { get; } = Encoding.UTF8.GetBytes(name);
@@ -20,8 +23,17 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     /// <summary>Gets whether calls fail at once during a known outage (<see cref="OutageGuard"/>).</summary>
     public bool FailsFast { get; private set; }
 
-    /// <summary>Gets the <see cref="Core.Call.Generation"/> of its calls.</summary>
+    /// <summary>Gets the <see cref="Call.Generation"/> of its calls.</summary>
     public int Generation { get; private set; }
+
+    /// <summary>Gets the client of the primitive's name or, in a view of one partition's keys, of that partition.</summary>
+    public PartitionClient Client => _partition ?? client;
+
+    /// <summary>Gets the <see cref="Call.KeySlot"/> of its calls. If it is all keys, a call on one row uses that row's slot.</summary>
+    public int KeySlot { get; private set; } = WholeSlot(client, kind);
+
+    /// <summary>Gets the length of the key with which all rows begin in a view of one key of a multimap, or 0.</summary>
+    private int KeyLength { get; set; }
 
     private FenceRegistration? Fence { get; set; }
 
@@ -74,7 +86,8 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(fence.Token, nameof(fence));
         if (Fence is not null && !Fence.IsOf(fence))
             throw new InvalidOperationException($"This view of {this} is already fenced by another lock. A view has only one fence.");
-        return With(view => view.Fence = client.Fences.Get(fence, client.Generation));
+        var fences = WholeSlot(client, kind) == Call.AllKeys ? client.KeyFences : client.Fences;
+        return With(view => view.Fence = fences.Get(fence, client.Generation));
     }
 
     /// <summary>Gets a view with the fence and the read consistency of another primitive's view.</summary>
@@ -85,17 +98,55 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     /// <summary>Determines whether both views are fenced by the same grant.</summary>
     public bool HasFenceOf(DataRows other) => Fence is { } own && other.Fence is { } theirs && own.Is(theirs.Fence);
 
-    public PartitionClient Client => client;
+    /// <summary>Determines whether a fence's first use marks the same partitions through both views.</summary>
+    public bool SharesMarksWith(DataRows other) => Client == other.Client && (KeySlot == Call.NoKey) == (other.KeySlot == Call.NoKey);
+
+    /// <summary>Gets the <see cref="Call.KeySlot"/> of a call on one row.</summary>
+    public int SlotOf(ReadOnlySpan<byte> key) => KeySlot == Call.AllKeys ? KeySlots.Of(key) : KeySlot;
+
+    /// <summary>Gets a view for the rows of one key, which are in one partition. In a multimap, these rows begin with the key.</summary>
+    public DataRows ForKey(ReadOnlySpan<byte> key)
+    {
+        if (KeySlot != Call.AllKeys) return this;
+        var (slot, length) = (KeySlots.Of(key), kind == PrimitiveKind.Multimap ? key.Length : 0);
+        return With(view => (view.KeySlot, view.KeyLength) = (slot, length));
+    }
+
+    /// <summary>Gets the view of all keys, from which this view may have been derived.</summary>
+    public DataRows Whole() => With(view => (view._partition, view.KeySlot, view.KeyLength) = (null, WholeSlot(client, kind), 0));
+
+    /// <summary>Gets one view for each partition that holds rows of this view (keys.md §4).</summary>
+    public async ValueTask<DataRows[]> SplitAsync(CancellationToken cancellationToken)
+    {
+        if (KeySlot != Call.AllKeys) return [this];
+        Fence?.ThrowIfLost(this);
+        var layout = await LayoutLookup.FindAsync(this, cancellationToken).ConfigureAwait(false);
+        return layout is null ? [this] : Array.ConvertAll(layout.Partitions, In);
+    }
+
+    /// <summary>Gets a view whose <see cref="Client"/> is that of a row's partition.</summary>
+    public async ValueTask<DataRows> PlaceAsync(byte[] key, CancellationToken cancellationToken) =>
+        KeySlot != Call.NoKey && await LayoutLookup.FindAsync(this, cancellationToken).ConfigureAwait(false) is { } layout
+            ? In(layout.ClientOf(SlotOf(key))) : this;
+
+    /// <summary>Writes a list of one change. The members need the length of a multimap's key to check its partition (keys.md §3).</summary>
+    public void WriteChange(in DataChange change, ByteWriter into) =>
+        (KeyLength == 0 || change.Condition == DataCondition.HasVersion ? change : change with { Version = KeyLength }).WriteAsList(into);
 
     /// <summary>Begins to follow rows. A fenced view follows them only as long as its fence passes.</summary>
-    public async ValueTask<FollowedRows> FollowAsync(KeyRange range, CancellationToken cancellationToken, bool isListed = true)
+    public async ValueTask<IRowFollow> FollowAsync(KeyRange range, CancellationToken cancellationToken, bool isListed = true)
     {
         cancellationToken.ThrowIfCancellationRequested();
         await WithoutTimeout().RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
-        var follow = FollowedRows.Begin(client, kind, NameBytes, range, cancellationToken, isListed);
-        if (Generation != 0) follow.LimitTo(this);
-        if (IsFenced) follow.FenceBy(WithReads(ReadConsistency.Session).WithoutTimeout());
-        return follow;
+        var parts = await WithoutTimeout().SplitAsync(cancellationToken).ConfigureAwait(false);
+        var follows = Array.ConvertAll(parts, part =>
+        {
+            var follow = FollowedRows.Begin(part, range, cancellationToken, isListed, parts.Length);
+            if (Generation != 0) follow.LimitTo(this);
+            if (IsFenced) follow.FenceBy(part.WithReads(ReadConsistency.Session));
+            return follow;
+        });
+        return follows is [var only] ? only : new MergedFollow(follows);
     }
 
     /// <summary>Has a member check the fence, by counting an empty range of rows.</summary>
@@ -112,7 +163,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     /// <summary>Prepares a call whose arguments begin with the view's fence.</summary>
     public DataCall Begin()
     {
-        var call = client.Calls.Begin(this);
+        var call = Client.Calls.Begin(this);
         WriteFence(call.Arguments);
         return call;
     }
@@ -173,18 +224,8 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         + "The key was written with another key type.", cause);
 
     /// <summary>Removes a range of rows in as many steps as needed, and returns their number.</summary>
-    public async Task<long> RemoveAsync(byte[] first, byte[] last, string verb, CancellationToken cancellationToken)
-    {
-        for (long all = 0; ; )
-        {
-            var call = Begin();
-            call.Change(new DataChange { Action = DataAction.RemoveRange, Key = first, Value = last });
-            await ChangeAsync(call, verb, cancellationToken).ConfigureAwait(false);
-            long removed = call.EndWithNumber();
-            all += removed;
-            if (removed == 0) return all;
-        }
-    }
+    public Task<long> RemoveAsync(byte[] first, byte[] last, string verb, CancellationToken cancellationToken) =>
+        RowRemoval.RunAsync(this, first, last, verb, cancellationToken);
 
     public Exception Refusal(AnswerCode code, string reason) => code switch
     {
@@ -199,6 +240,11 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
     };
 
     public QuorateException Unreadable() => new($"Cannot parse the response for {this}. The member may run a newer release.");
+
+    private static int WholeSlot(PartitionClient client, PrimitiveKind kind) =>
+        KeySlots.IsKeyed(kind) && !client.IsRoot ? Call.AllKeys : Call.NoKey;
+
+    private DataRows In(PartitionClient partition) => With(view => (view._partition, view.KeySlot) = (partition, Call.NoKey));
 
     private DataRows With(Action<DataRows> change)
     {

@@ -3,13 +3,20 @@ using Quorate.Wire;
 
 namespace Quorate.Client;
 
+/// <summary>A running follow of a range of rows.</summary>
+internal interface IRowFollow : IDisposable
+{
+    /// <summary>Returns the <see cref="RowEvent"/> received since the last call. The buffer is valid until the next call.</summary>
+    ValueTask<ByteWriter> TakeAsync(CancellationToken cancellationToken);
+}
+
 /// <summary>
 /// Buffers the changes of a follow between the client's thread and the reader. When a slow reader exceeds its byte credit, the follow
 /// pauses and later resumes without a gap, so memory is bounded and other calls are not delayed (primitives.md §6).
 /// </summary>
-internal sealed class FollowedRows : IDisposable
+internal sealed class FollowedRows : IRowFollow
 {
-    private const int Credit = 1024 * 1024, KeptBytes = 64 * 1024;
+    private const int TotalCredit = 1024 * 1024, MinCredit = 16 * 1024;
     private readonly PartitionClient _client;
     private readonly Receiver _receiver;
     private readonly Lock _gate = new();
@@ -31,15 +38,21 @@ internal sealed class FollowedRows : IDisposable
         receiver.Rows = this;
     }
 
-    /// <summary>Starts a follow. With a cancellation token, it waits through outages of any length.</summary>
+    private int Credit { get; init; }
+
+    /// <summary>Starts a follow in one partition. With a cancellation token, it waits through outages of any length.</summary>
+    /// <param name="partitions">The number of follows that share the credit.</param>
     public static FollowedRows Begin(
-        PartitionClient client, PrimitiveKind kind, byte[] name, KeyRange range, CancellationToken cancellationToken, bool isListed = true)
+        DataRows view, KeyRange range, CancellationToken cancellationToken, bool isListed = true, int partitions = 1)
     {
         if (range.IsEmpty) range = KeyRange.None;
         RequestSize.Check(range.First.Length + range.End.Length, "The keys that bound the watched range have");
-        var receiver = new Receiver(kind, name, range) { WaitsIndefinitely = cancellationToken.CanBeCanceled, IsListable = isListed };
-        var rows = new FollowedRows(client, receiver);
-        if (!client.TryPost(receiver, rows.Begin)) rows.End(client.Closed());
+        var receiver = new Receiver(view.Kind, view.NameBytes, range)
+        {
+            WaitsIndefinitely = cancellationToken.CanBeCanceled, IsListable = isListed, KeySlot = view.KeySlot,
+        };
+        var rows = new FollowedRows(view.Client, receiver) { Credit = Math.Max(TotalCredit / partitions, MinCredit) };
+        if (!view.Client.TryPost(receiver, rows.Begin)) rows.End(view.Client.Closed());
         return rows;
     }
 
@@ -54,7 +67,6 @@ internal sealed class FollowedRows : IDisposable
     /// <summary>Ends the follow when the cluster of a view is replaced. Otherwise it reports every row of the new cluster.</summary>
     public void LimitTo(DataRows view) => _limited = view;
 
-    /// <summary>Returns the <see cref="RowEvent"/> received since the last call. The buffer is valid until the next call.</summary>
     public async ValueTask<ByteWriter> TakeAsync(CancellationToken cancellationToken)
     {
         while (true)
@@ -75,6 +87,7 @@ internal sealed class FollowedRows : IDisposable
     {
         _isDisposed = true;
         _fenceEnding.Dispose();
+        End(new OperationCanceledException()); // a merged follow has a pending call for each partition
         _client.End(_receiver, at => at.Core.Follows.Pause(_receiver));
     }
 
@@ -88,7 +101,7 @@ internal sealed class FollowedRows : IDisposable
             wasPaused = _isPaused;
             if (_received.Length == 0) return _end is null ? false : throw _end;
             (_received, _read) = (_read, _received);
-            _received.Trim(KeptBytes);
+            _received.Trim(Credit / 16);
             _received.Clear();
             _isPaused = false;
             if (_end is null) _signal = NewSignal();
@@ -159,41 +172,4 @@ internal sealed class FollowedRows : IDisposable
 
         protected internal override void OnUnavailable(string reason) => Rows.OnUnavailable(reason);
     }
-}
-
-/// <summary>The kind of a buffered follow event.</summary>
-internal enum RowEventKind : byte
-{
-    Present,
-    Removed,
-
-    /// <summary>The events so far form a complete snapshot at this version.</summary>
-    Complete,
-
-    /// <summary>Changes up to this version were skipped, and the rows cannot be listed.</summary>
-    Missed,
-}
-
-/// <summary>One event of a follow, as stored in its buffer.</summary>
-internal readonly ref struct RowEvent
-{
-    public RowEventKind Kind { get; init; }
-    public bool IsExisting { get; init; }
-    public long Version { get; init; }
-    public ReadOnlySpan<byte> Key { get; init; }
-    public ReadOnlySpan<byte> Value { get; init; }
-
-    public void Write(ByteWriter into)
-    {
-        into.Byte((byte)Kind);
-        into.Bool(IsExisting);
-        into.Int64(Version);
-        into.Sized(Key);
-        into.Sized(Value);
-    }
-
-    public static RowEvent Read(scoped ref ByteReader r) => new()
-    {
-        Kind = (RowEventKind)r.Byte(), IsExisting = r.Bool(), Version = r.Int64(), Key = r.Sized(), Value = r.Sized(),
-    };
 }

@@ -25,7 +25,7 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
         var arguments = new ByteWriter();
         WriteCreate(arguments);
         RequestSize.Check(arguments.Length, "The key and value have");
-        WaitsIndefinitely = cancellationToken.CanBeCanceled;
+        (WaitsIndefinitely, KeySlot) = (cancellationToken.CanBeCanceled, rows.SlotOf(key));
         if (!client.TryPost(this, Begin)) _created.TrySetException(client.Closed());
         using var canceling = cancellationToken.UnsafeRegister(static (row, token) => ((RegisteredRow)row!).Cancel(token), this);
         await _created.Task.ConfigureAwait(false);

@@ -1,28 +1,32 @@
 using System.Runtime.CompilerServices;
+using Quorate.Client.Core;
 using Quorate.Wire;
 
 namespace Quorate.Client;
 
-/// <summary>Decodes a row.</summary>
-internal delegate T RowReader<T>(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value);
-
 /// <summary>Reads many rows, a page at a time.</summary>
 internal static class RowPages
 {
-    /// <summary>Pages start small and grow, so that reading only the first entry is cheap.</summary>
-    private const int FirstRows = 32, MaxRows = 2048;
-
     public static async IAsyncEnumerable<T> ReadAsync<T>(
         DataRows rows, KeyRange range, bool withValues, string verb, RowReader<T> read,
         [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var items = new List<T>();
+        var parts = await rows.InThisCluster().SplitAsync(cancellationToken).ConfigureAwait(false);
+        if (parts.Length > 1)
+        {
+            for (var merge = new PageMerge(parts.Length, range, withValues); merge.TakeRequests() is { Length: > 0 } requests;)
+            {
+                await ReadPagesAsync(parts, merge, requests, verb, cancellationToken).ConfigureAwait(false);
+                while (merge.TryNext(read, out var item)) yield return item;
+            }
+            yield break;
+        }
         var rest = range;
-        rows = rows.InThisCluster();
-        for (int max = FirstRows; rest is not null; max = Math.Min(max * 4, MaxRows))
+        for (int max = PageRequest.FirstRows; rest is not null; max = PageRequest.NextRows(max))
         {
             items.Clear();
-            rest = await ReadPageAsync(rows, rest, withValues, max, verb, read, items, cancellationToken).ConfigureAwait(false);
+            rest = await ReadPageAsync(parts[0], rest, withValues, max, verb, read, items, cancellationToken).ConfigureAwait(false);
             foreach (var item in items) yield return item;
         }
     }
@@ -32,9 +36,8 @@ internal static class RowPages
         DataRows rows, KeyRange range, bool withValues, int max, string verb, RowReader<T> read, List<T> into,
         CancellationToken cancellationToken)
     {
-        if (range.IsEmpty) range = KeyRange.None; // the member still checks the fence and the permissions
         var call = rows.Begin();
-        WriteRequest(call.Arguments, range, withValues, max);
+        new PageRequest(range, withValues, max).Write(call.Arguments);
         await rows.RunAsync(call, DataOperation.Read, verb, cancellationToken).ConfigureAwait(false);
         if (!TryRead(call.Bytes, ref range, read, into, out bool hasMore)) throw rows.Unreadable();
         call.Recycle();
@@ -42,6 +45,12 @@ internal static class RowPages
     }
 
     public static async Task<long> CountAsync(DataRows rows, KeyRange range, string verb, CancellationToken cancellationToken)
+    {
+        var parts = await rows.SplitAsync(cancellationToken).ConfigureAwait(false);
+        return (await Task.WhenAll(parts.Select(part => CountPartAsync(part, range, verb, cancellationToken))).ConfigureAwait(false)).Sum();
+    }
+
+    private static async Task<long> CountPartAsync(DataRows rows, KeyRange range, string verb, CancellationToken cancellationToken)
     {
         if (range.IsEmpty) range = KeyRange.None;
         for (long count = 0; ;)
@@ -57,13 +66,22 @@ internal static class RowPages
         }
     }
 
-    private static void WriteRequest(ByteWriter into, KeyRange range, bool withValues, int max)
+    /// <summary>Reads a page from several partitions at once, and passes them to the merge.</summary>
+    private static async Task ReadPagesAsync(
+        DataRows[] parts, PageMerge merge, (int Partition, PageRequest Page)[] requests, string verb, CancellationToken cancellationToken)
     {
-        into.Sized(range.First);
-        into.Sized(range.End);
-        into.Bool(range.IsBackwards);
-        into.Bool(withValues);
-        into.Int32(max);
+        var calls = await Task.WhenAll(requests.Select(async request =>
+        {
+            var call = parts[request.Partition].Begin();
+            request.Page.Write(call.Arguments);
+            await parts[request.Partition].RunAsync(call, DataOperation.Read, verb, cancellationToken).ConfigureAwait(false);
+            return call;
+        })).ConfigureAwait(false);
+        for (int i = 0; i < calls.Length; i++)
+        {
+            if (!merge.TryReceive(requests[i].Partition, calls[i].Bytes.Written)) throw parts[0].Unreadable();
+            calls[i].Recycle();
+        }
     }
 
     private static bool TryRead<T>(ByteWriter page, ref KeyRange range, RowReader<T> read, List<T> items, out bool hasMore)

@@ -27,6 +27,7 @@ internal sealed partial class ConnectedTransaction
         if (writes && _refused is { } view) throw view.FenceLost();
         if (writes)
             foreach (var removal in _itemRemovals) await removal(cancellationToken).ConfigureAwait(false);
+        await PlaceAsync(cancellationToken).ConfigureAwait(false);
         while (await TryCommitAsync(writes, cancellationToken).ConfigureAwait(false) is not AnswerCode.Done and var code)
         {
             lock (_gate) used ??= [.. _byName];
@@ -36,6 +37,17 @@ internal sealed partial class ConnectedTransaction
             if (_name is not null || Array.Exists(used, static row => row.Value.ReadBy is not null)) return false;
         }
         return true;
+    }
+
+    /// <summary>Finds the partition of each row. One partition is enough for a fence, because a later holder marks all of them.</summary>
+    private async Task PlaceAsync(CancellationToken cancellationToken)
+    {
+        foreach (var row in _rows) await row.PlaceAsync(cancellationToken).ConfigureAwait(false);
+        for (int i = 0; i < _fences.Count; i++)
+        {
+            var (view, row) = _fences[i];
+            _fences[i] = (await row.PlaceAsync(view, cancellationToken).ConfigureAwait(false), row);
+        }
     }
 
     /// <summary>Returns Done, No if a row has changed since it was read, or Busy if another transaction was in the way.</summary>

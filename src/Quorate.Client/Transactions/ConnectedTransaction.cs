@@ -150,7 +150,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         if (TryRead(rows, key, out var known)) return known;
         var call = rows.Begin();
         call.Generation = _generation;
-        call.Arguments.Sized(key);
+        call.Get(key);
         bool exists;
         try
         {
@@ -201,7 +201,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     /// <summary>Records a view's fence for the commit. The row itself remembers only its first reader and its last writer.</summary>
     private void KeepFence(DataRows view, TransactedRow row)
     {
-        if (view.IsFenced && !_fences.Exists(f => f.View.Client == view.Client && f.View.HasFenceOf(view))) _fences.Add((view, row));
+        if (view.IsFenced && !_fences.Exists(f => f.View.SharesMarksWith(view) && f.View.HasFenceOf(view))) _fences.Add((view, row));
     }
 
     private TransactedRow RowOf(DataRows rows, byte[] key)

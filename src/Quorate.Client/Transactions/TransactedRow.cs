@@ -35,6 +35,15 @@ internal sealed class TransactedRow(byte[] key)
     /// <summary>Gets whether the value is known without a read. An addition alone does not make it known.</summary>
     public bool IsKnown => ReadBy is not null || (WrittenBy is not null && Action != DataAction.Add);
 
+    /// <summary>Replaces the row's views by views of its partition (keys.md §7).</summary>
+    public async ValueTask PlaceAsync(CancellationToken cancellationToken)
+    {
+        if (ReadBy is { } reader) ReadBy = await PlaceAsync(reader, cancellationToken).ConfigureAwait(false);
+        if (WrittenBy is { } writer) WrittenBy = await PlaceAsync(writer, cancellationToken).ConfigureAwait(false);
+    }
+
+    public ValueTask<DataRows> PlaceAsync(DataRows view, CancellationToken cancellationToken) => view.PlaceAsync(key, cancellationToken);
+
     /// <summary>Records a read. Of two concurrent reads, the first one counts.</summary>
     public void Read(DataRows by, long version, byte[]? value)
     {

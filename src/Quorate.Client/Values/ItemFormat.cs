@@ -33,20 +33,21 @@ internal sealed class ItemFormat<T>(DataRows rows)
 
     /// <summary>Finds the older encodings of a set's item, unless it is stored in today's.</summary>
     public Task<List<byte[]>> FindOlderIfMissingAsync(byte[] key, CancellationToken cancellationToken) =>
-        FindOlderAsync(KeyRange.All, key, mayBeStored: true, cancellationToken);
+        FindOlderAsync(rows, KeyRange.All, key, mayBeStored: true, cancellationToken);
 
     /// <summary>Removes an item's row or, if it is missing, its older encodings. The key is the range's prefix and the item.</summary>
-    public async Task<bool> RemoveAsync(KeyRange range, byte[] key, CancellationToken cancellationToken)
+    public async Task<bool> RemoveAsync(DataRows view, KeyRange range, byte[] key, CancellationToken cancellationToken)
     {
-        if (await rows.RemoveRowAsync(key, cancellationToken).ConfigureAwait(false)) return true;
+        if (await view.RemoveRowAsync(key, cancellationToken).ConfigureAwait(false)) return true;
         bool isRemoved = false;
-        foreach (byte[] older in await FindOlderAsync(range, key, mayBeStored: false, cancellationToken).ConfigureAwait(false))
-            isRemoved |= await rows.RemoveRowAsync(older, cancellationToken).ConfigureAwait(false);
+        foreach (byte[] older in await FindOlderAsync(view, range, key, mayBeStored: false, cancellationToken).ConfigureAwait(false))
+            isRemoved |= await view.RemoveRowAsync(older, cancellationToken).ConfigureAwait(false);
         return isRemoved;
     }
 
     /// <summary>Scans a range for the keys that hold an older encoding of an item after the range's prefix.</summary>
-    private async Task<List<byte[]>> FindOlderAsync(KeyRange range, byte[] key, bool mayBeStored, CancellationToken cancellationToken)
+    private async Task<List<byte[]>> FindOlderAsync(
+        DataRows view, KeyRange range, byte[] key, bool mayBeStored, CancellationToken cancellationToken)
     {
         var found = new List<byte[]>();
         if (!HasOlderEncodings) return found;
@@ -55,8 +56,9 @@ internal sealed class ItemFormat<T>(DataRows rows)
         try
         {
             var only = new KeyRange(key, [.. key, 0], IsBackwards: false);
-            if (mayBeStored && await RowPages.CountAsync(rows, only, "contains", cancellationToken).ConfigureAwait(false) > 0) return found;
-            var older = RowPages.ReadAsync(rows, range, withValues: false, "scan",
+            if (mayBeStored && await RowPages.CountAsync(view.ForKey(key), only, "contains", cancellationToken).ConfigureAwait(false) > 0)
+                return found;
+            var older = RowPages.ReadAsync(view, range, withValues: false, "scan",
                 (stored, _, _) => IsOlderEncoding(stored[prefix..], wanted) ? stored.ToArray() : null, cancellationToken);
             await foreach (byte[]? match in older.ConfigureAwait(false))
                 if (match is not null) found.Add(match);

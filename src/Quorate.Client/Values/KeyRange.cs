@@ -23,6 +23,10 @@ internal sealed record KeyRange(byte[] First, byte[]? Last, bool IsBackwards)
     public KeyRange After(ReadOnlySpan<byte> key) =>
         IsBackwards ? this with { Last = key.ToArray() } : this with { First = [.. key, 0] }; // no key lies between the two
 
+    /// <summary>Gets the range that remains to be read if this key is the next one.</summary>
+    public KeyRange StartingAt(ReadOnlySpan<byte> key) =>
+        IsBackwards ? this with { Last = [.. key, 0] } : this with { First = key.ToArray() };
+
     /// <summary>Gets the range of all keys with a prefix.</summary>
     public static KeyRange WithPrefix(ReadOnlySpan<byte> prefix)
     {

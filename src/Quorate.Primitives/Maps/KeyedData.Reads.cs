@@ -41,10 +41,13 @@ internal sealed partial class KeyedData
         ReadOnlySpan<byte> first = r.Sized(), until = r.Sized();
         bool backwards = r.Bool(), values = r.Bool();
         int max = r.Int32(), start = answer.Length, count = 0;
+        bool isLimited = r.Remaining == sizeof(int);
+        int maxBytes = Math.Min(isLimited ? r.Int32() : int.MaxValue, rows.StoreLimits.PageBytes);
         if (max < 1) return answer.Refuse("the maximum count of a read must be at least 1");
         answer.Int32(0);
         var scan = backwards ? rows.ScanBack(until) : rows.Scan(first);
         bool more = false;
+        ReadOnlySpan<byte> next = default;
         while (scan.TryNext(out var row) && (backwards ? row.Key.SequenceCompareTo(first) >= 0 : IsBefore(row.Key, until)))
         {
             if (count == 0) rows.ThrowIfLocked(row);
@@ -52,8 +55,9 @@ internal sealed partial class KeyedData
             if (more) break;
             var value = values ? row.Value : default;
             int bytes = sizeof(int) + row.Key.Length + sizeof(long) + sizeof(int) + value.Length;
-            bool fits = answer.Length - start + bytes < rows.StoreLimits.PageBytes; // one more byte says whether there are more
-            more = count == max || (count > 0 && !fits);
+            bool fits = answer.Length - start + bytes < maxBytes; // one more byte says whether there are more
+            more = count == max || ((count > 0 || isLimited) && !fits);
+            next = row.Key;
             if (more) break;
             answer.Sized(row.Key);
             answer.Int64(row.Version);
@@ -62,6 +66,7 @@ internal sealed partial class KeyedData
         }
         answer.PatchInt32(start, count);
         answer.Bool(more);
+        if (more && count == 0) answer.Sized(next);
         return AnswerCode.Done;
     }
 

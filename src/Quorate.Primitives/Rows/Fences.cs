@@ -47,6 +47,12 @@ internal sealed class Fences
     /// </summary>
     public Func<RulesLevel> AnnouncedLevel { get; set; } = static () => RulesLevel.Initial;
 
+    /// <summary>
+    /// Gets or sets whether every new mark starts at its lock's floor, as after an eviction. In a group that is partitioned by key, this
+    /// keeps earlier holders out of a partition that has restarted without its marks (keys.md §6). Only the leader runs the rule.
+    /// </summary>
+    public bool StartsMarksAtFloor { get; set; }
+
     /// <summary>Determines whether a later holder has used its fence in this partition.</summary>
     /// <exception cref="UnconfirmedFenceException">The token must be confirmed first.</exception>
     public bool Refuses(in FenceMark fence, Rows asker)
@@ -175,7 +181,9 @@ internal sealed class Fences
             if (evicted.NewestVersion > askedAt) return AnswerCode.Busy;
 
             // The floor covers every token that an evicted mark can have had, and it caps old marks of made-up tokens.
-            long earlier = Math.Max(_spellings.Take(fence, asker), evicted.HighestToken != 0 ? long.MaxValue : 0);
+            bool mayBeLost = evicted.HighestToken != 0 || StartsMarksAtFloor;
+            Mutants.Swap(Mutant.EmptiedPartitionTrustsOldToken, ref mayBeLost, evicted.HighestToken != 0);
+            long earlier = Math.Max(_spellings.Take(fence, asker), mayBeLost ? long.MaxValue : 0);
             token = Math.Max(token, Math.Min(earlier, floor.Token));
         }
         _marks.Put(asker, KeyOf(fence), new StoredMark(token, IsConfirmed: true) { WasHeld = floor.IsHeldWith(fence.Token) });

@@ -9,6 +9,7 @@ internal sealed record ConfiguredGroup(string Name)
     public int? Replicas { get; init; }
     public string? Protocol { get; init; }
     public string? Storage { get; init; }
+    public bool? IsByKey { get; init; }
 
     /// <summary>Gets the required labels (<see cref="GroupRow.Labels"/>). An empty list matches any existing group.</summary>
     public IReadOnlyList<Label> Labels { get; init; } = [];

@@ -61,7 +61,7 @@ internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, IC
             w.Int32(group.Replicas ?? 0);
             w.Text(group.Storage ?? GroupRow.Disk);
             w.Bool(false); // the settings cannot request asynchronous replication
-            if (group.Labels.Count > 0) Labels.Write(w, group.Labels);
+            GroupRow.WriteOptions(w, group.Labels, group.IsByKey == true);
         });
     }
 
@@ -77,6 +77,8 @@ internal sealed class ConfiguredGroups(IReadOnlyList<ConfiguredGroup> wanted, IC
             differs.Add($"the protocol {present.Protocol} instead of {protocol}");
         if (wanted.Storage is { } storage && storage != present.Storage)
             differs.Add($"the storage level {present.Storage} instead of {storage}");
+        if (wanted.IsByKey is { } isByKey && isByKey != present.IsByKey)
+            differs.Add(isByKey ? "partitioning by name instead of by key" : "partitioning by key instead of by name");
         if (wanted.Labels.Count > 0 && !wanted.Labels.SequenceEqual(present.Labels))
             differs.Add(
                 $"{(present.Labels.Count == 0 ? "no labels" : Labels.Text(present.Labels))} instead of {Labels.Text(wanted.Labels)}");

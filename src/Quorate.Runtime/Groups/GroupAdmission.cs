@@ -65,6 +65,8 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
         if (GroupRow.ReadCreate(ref r) is not { PartitionCount: > 0 and <= GroupRow.MaxPartitions } wanted) return null;
         if (wanted.Replicas is < 0 or > GroupRow.MaxReplicas || wanted.Protocol == GroupRow.Gossip) return null;
         if (groups.Any(g => g.Name.Equals(wanted.Name, StringComparison.OrdinalIgnoreCase))) return null;
+        if (wanted.IsByKey && member.Rules.Validate(RulesLevel.V4) is { } outdated)
+            return $"cannot partition group \"{wanted.Name}\" by key: {outdated}";
         wanted = wanted with { Drained = [.. groups.SelectMany(static g => g.Drained)] };
         var staying = WithPlans(groups.Where(static g => g.State != GroupState.Leaving));
         var plan = PlanOf(wanted, staying);

@@ -339,7 +339,7 @@ internal sealed partial class GroupHost
         };
         sessions.Table.SetFirstEpoch(assignment.Epoch);
         (machine as IIdIssuingMachine)?.SetFirstEpoch(assignment.Epoch);
-        var frontend = _io.Frontends.CreatePartitionFrontend(machine, sessions, _member, assignment.Partition);
+        var frontend = _io.Frontends.CreatePartitionFrontend(machine, sessions, _member, assignment.Partition, assignment.Keys);
         sessions.SetFrontend(frontend);
         bool isHeld = !_member.StaleDirectories.MayBegin; // an older copy would vote twice
         Mutants.Swap(Mutant.PartitionsBeginUnasked, ref isHeld, false);

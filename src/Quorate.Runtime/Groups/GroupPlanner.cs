@@ -65,7 +65,7 @@ internal sealed class GroupPlanner(
         foreach (var m in member.Sessions.Configuration.Members)
             if (IsReachable(m.Id) || _seenAt[m.Id.Value] == 0) _seenAt[m.Id.Value] = now.Micros;
         NoteLostPartitions(now);
-        if (client.IsBusy || _configured.Poll(now, g => ValidateMembersReady() ?? (g.Labels.Count > 0 ? ValidateLabelSupport() : null)))
+        if (client.IsBusy || _configured.Poll(now, ValidateSupport))
             return;
         foreach (var group in catalog.Groups)
             if (Plan(now, group)) return; // plan the next change from the updated state
@@ -367,6 +367,10 @@ internal sealed class GroupPlanner(
         }
         return null;
     }
+
+    private string? ValidateSupport(ConfiguredGroup group) => ValidateMembersReady()
+        ?? (group.Labels.Count > 0 ? ValidateLabelSupport() : null)
+        ?? (group.IsByKey == true ? member.Rules.Validate(RulesLevel.V4) : null);
 
     /// <summary>
     /// Returns why groups cannot be created yet, or <see langword="null"/>. The first group needs all members, because each must raise its

@@ -110,11 +110,12 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     IGossipGroups? IFrontendFactory.GossipOf(Member member, ICatalog catalog) =>
         Gossip?.Invoke(new MemberGossipHost(member, catalog)) ?? new GossipGroups(member, catalog);
 
-    IFrontend IFrontendFactory.CreatePartitionFrontend(IStateMachine machine, ISessions sessions, Member member, int partition)
+    IFrontend IFrontendFactory.CreatePartitionFrontend(
+        IStateMachine machine, ISessions sessions, Member member, int partition, KeyShare keys)
     {
         var space = ((PartitionStateMachine)machine).Store;
         var frontend = new TypedFrontend(space, sessions, _shares!,
-            new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration));
+            new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration) { Keys = keys });
         space.Watcher = new RowWitness(frontend, _world, partition);
         return frontend;
     }

@@ -26,6 +26,9 @@ internal interface ICluster
     /// <summary>Gets the level of replicated rules that this member may use.</summary>
     RulesMonitor Rules { get; }
 
+    /// <summary>Gets the keys that this frontend's partition holds, if its group is partitioned by key.</summary>
+    KeyShare Keys => default;
+
     /// <summary>Gets the lookups of locks in other partitions, or <see langword="null"/> where groups cannot exist.</summary>
     FenceLookups? Fences { get; }
 

@@ -12,6 +12,8 @@ internal sealed class PartitionView(Member member, ISessions sessions, Func<Clus
 
     public string? TypedUnsupportedReason => null;
 
+    public KeyShare Keys { get; init; }
+
     public RulesMonitor Rules => member.Rules;
 
     public FenceLookups? Fences => member.Fences;

@@ -83,6 +83,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
     private Refusal? CheckLimits(in PrimitiveRequest command, in ClientRequest asked, int bytes, int responseCost)
     {
         if (CheckGroupCommand(command) is { } outdated) return new(AnswerCode.Invalid, outdated);
+        if (KeyPlacement.Check(client.Frontend.Cluster.Keys, ClientFrame.Command, asked) is { } misplaced) return misplaced;
         int max = client.Sessions.MaxRequestBytes;
         if (bytes > max) return new(AnswerCode.Invalid, $"a command may have {max} bytes, and this one has {bytes}");
         if (command.Number - command.Confirmed > MaxUnconfirmed)

@@ -27,6 +27,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         (Feed, PeerWatchers) = (new(shares), new(cluster));
         space.Watcher = this;
         space.Fences.IsLocal = cluster.HasLock;
+        space.Fences.StartsMarksAtFloor = cluster.Keys.IsByKey;
         space.Fences.BareNames.OwnGroup = () => cluster.Fences?.GroupOf(sessions);
         space.Fences.AnnouncedLevel = () => cluster.Rules.Level;
         space.GroupChecks.Validate = cluster.ValidateGroupCommand;

@@ -55,7 +55,8 @@ internal sealed class ConnectionReads(TypedConnection client)
         if (r.Failed) return true; // the frame's decoder reads the same fields, and rejects it
         var path = frame == ClientFrame.Ask ? RequestPath.Ask : RequestPath.Watch;
         var request = new ClientRequest(path, kind, name, code, r.Bytes(r.Remaining));
-        var denial = (frame == ClientFrame.Watch ? AuthorizeWait(request) : null) ?? client.Access.Authorize(request);
+        var denial = (frame == ClientFrame.Watch ? AuthorizeWait(request) : null) ?? client.Access.Authorize(request)
+            ?? KeyPlacement.Check(client.Frontend.Cluster.Keys, frame, request);
         if (denial is not { } refusal) return true;
         client.RefuseFrame(frame, id, refusal.Code, refusal.Reason);
         return false;

@@ -20,7 +20,8 @@ internal enum DataOperation : byte
     /// <summary>
     /// Reads a page of up to 256 KiB, but at least one row. Sized first key; Sized exclusive end key (empty for no end); Bool descending;
     /// Bool whether to include values; Int32 maximum rows. Answer: Done, Int32 count; Sized key, Int64 version and Sized value for each;
-    /// Bool whether there are more.
+    /// Bool whether there are more. A partition of a group that is partitioned by key also accepts a final Int32 maximum bytes. If even
+    /// the first row exceeds that, the answer has no rows, and ends with that row's Sized key.
     /// </summary>
     Read = 3,
 
@@ -111,7 +112,10 @@ internal readonly ref struct DataChange
     public DataAction Action { get; init; }
     public DataCondition Condition { get; init; }
 
-    /// <summary>Gets the version that the condition asks for. With any other condition it may be the code of a key family.</summary>
+    /// <summary>
+    /// Gets the version that the condition asks for. With any other condition it may be the code of a map's key family, or the length of
+    /// the key with which a multimap's row begins (keys.md §3).
+    /// </summary>
     public long Version { get; init; }
 
     /// <summary>Gets how the key is encoded. It travels in a field that earlier releases ignore, so clients always send it.</summary>

@@ -9,8 +9,8 @@ internal enum GroupOperation : byte
 {
     /// <summary>
     /// Creates a group. Text group; Text protocol; Int32 partitions; Int32 replicas (0 for the default); Text
-    /// <see cref="GroupRow.Storage"/>; Bool <see cref="GroupRow.IsAsynchronous"/>; optionally <see cref="GroupRow.Labels"/>. Answer: Done,
-    /// Int64 version of its creation.
+    /// <see cref="GroupRow.Storage"/>; Bool <see cref="GroupRow.IsAsynchronous"/>; optionally <see cref="GroupRow.Labels"/>, and after them
+    /// optionally Bool <see cref="GroupRow.IsByKey"/>. Answer: Done, Int64 version of its creation.
     /// </summary>
     Create = 1,
 
@@ -20,7 +20,10 @@ internal enum GroupOperation : byte
     /// </summary>
     Delete = 2,
 
-    /// <summary>Reads groups. Text group (empty for all). Answer: Done, Int32 count; each Sized <see cref="GroupRow"/>, by name.</summary>
+    /// <summary>
+    /// As <see cref="Describe"/>, for clients that know only partitioning by name (keys.md §3). It refuses the name of a group that is
+    /// partitioned by key, and lists such a group without its partitions.
+    /// </summary>
     Read = 3,
 
     /// <summary>
@@ -136,6 +139,9 @@ internal enum GroupOperation : byte
     /// Text group; Int32 replicas (0: the default). Answer: Done.
     /// </summary>
     SetReplicas = 21,
+
+    /// <summary>Reads groups. Text group (empty for all). Answer: Done, Int32 count; each Sized <see cref="GroupRow"/>, by name.</summary>
+    Describe = 22,
 }
 
 /// <summary>The lifecycle state of a group or a partition.</summary>
@@ -457,6 +463,20 @@ internal sealed record GroupRow
     /// </summary>
     public IReadOnlyList<Label> Labels { get; init; } = [];
 
+    /// <summary>Gets whether maps, sets and multimaps are spread over all partitions by their keys (keys.md §1).</summary>
+    public bool IsByKey { get; init; }
+
+    /// <summary>Gets the keys that a partition of this group holds.</summary>
+    public KeyShare ShareOf(GroupPartition partition) =>
+        IsByKey ? new(Partitions.TakeWhile(p => p.Number != partition.Number).Count(), PartitionCount) : default;
+
+    /// <summary>Writes the optional fields that end both a row and the arguments of <see cref="GroupOperation.Create"/>.</summary>
+    public static void WriteOptions(ByteWriter w, IReadOnlyList<Label> labels, bool isByKey)
+    {
+        if (labels.Count > 0 || isByKey) Wire.Labels.Write(w, labels);
+        if (isByKey) w.Bool(true);
+    }
+
     /// <summary>Reads the arguments of <see cref="GroupOperation.Create"/> without validating them.</summary>
     /// <returns>The wanted group with epoch 0, or <see langword="null"/> if the arguments are malformed.</returns>
     public static GroupRow? ReadCreate(ref ByteReader r)
@@ -468,7 +488,8 @@ internal sealed record GroupRow
             State = GroupState.Wanted, Epoch = 0,
         };
         var labels = r.AtEnd ? [] : Wire.Labels.Read(ref r);
-        return r.Failed || labels is null ? null : wanted with { Labels = labels };
+        bool isByKey = !r.AtEnd && r.Bool();
+        return r.Failed || labels is null ? null : wanted with { Labels = labels, IsByKey = isByKey };
     }
 
     /// <summary>Determines whether the arguments of <see cref="GroupOperation.Create"/> end with labels.</summary>
@@ -493,8 +514,13 @@ internal sealed record GroupRow
     public static int SlotOf(ReadOnlySpan<byte> name)
     {
         int colon = name.IndexOf((byte)':');
-        return (int)(Crc32C.Of(colon > 0 ? name[..colon] : name) >> 22);
+        return SlotOfBytes(colon > 0 ? name[..colon] : name);
     }
+
+    public static int SlotOfBytes(ReadOnlySpan<byte> bytes) => (int)(Crc32C.Of(bytes) >> 22);
+
+    /// <summary>Gets the lowest slot of the partition with this zero-based index.</summary>
+    public static int FirstSlotOf(int index, int partitions) => (index * Slots + partitions - 1) / partitions;
 
     /// <summary>Gets the zero-based index of the partition that owns a slot.</summary>
     public static int PartitionOf(int slot, int partitions) => slot * partitions / Slots;
@@ -513,14 +539,14 @@ internal sealed record GroupRow
         foreach (var p in Partitions) p.Write(w);
         w.Sized([.. Drained]);
         w.Bool(Balances);
-        if (Storage != Disk || IsAsynchronous || IsForced || Labels.Count > 0 || Partitions.Any(static p => p.HasLifecycle))
+        if (Storage != Disk || IsAsynchronous || IsForced || Labels.Count > 0 || IsByKey || Partitions.Any(static p => p.HasLifecycle))
         {
             w.Text(Storage);
             foreach (var p in Partitions) p.WriteLifecycle(w);
             w.Bool(IsAsynchronous);
             w.Bool(IsForced);
         }
-        if (Labels.Count > 0) Wire.Labels.Write(w, Labels);
+        WriteOptions(w, Labels, IsByKey);
         return w.Written.ToArray();
     }
 
@@ -549,7 +575,7 @@ internal sealed record GroupRow
         if (!r.AtEnd)
         {
             if (Wire.Labels.Read(ref r) is not { } labels) return null;
-            row = row with { Labels = labels };
+            row = row with { Labels = labels, IsByKey = !r.AtEnd && r.Bool() };
         }
         return r.Ok && r.AtEnd ? row : null;
     }

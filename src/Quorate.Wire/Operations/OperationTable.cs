@@ -160,6 +160,7 @@ internal static class OperationTable
             Command((byte)GroupOperation.Promote, "promote", Permission.Manage, CapacityNeed.Reserve, NamesGroup);
             Command((byte)GroupOperation.SetReplicas, "setreplicas", Permission.Manage, CapacityNeed.Reserve, NamesGroup);
             Ask((byte)GroupOperation.Read, "read", Permission.None);
+            Ask((byte)GroupOperation.Describe, "describe", Permission.None);
             Watch(Permission.None);
             MemberOnly((byte)GroupOperation.Offer, "offer");
             MemberOnly((byte)GroupOperation.Ready, "ready");

@@ -10,7 +10,7 @@ namespace Quorate;
 // Declared partition groups and member labels.
 public sealed partial class QuorateOptions
 {
-    private static readonly string[] s_groupOptions = ["partitions", "replicas", "protocol", "storage", "label"];
+    private static readonly string[] s_groupOptions = ["partitions", "replicas", "protocol", "storage", "label", "partition-by"];
     private string _groups = "", _labels = "";
 
     /// <summary>Gets or sets this member's labels, such as <c>zone=a,rack=r3</c>.</summary>
@@ -42,8 +42,8 @@ public sealed partial class QuorateOptions
     /// </summary>
     /// <remarks>
     /// The number after a group's name is its partition count. The count may be followed by colon-separated options: a protocol,
-    /// <c>replicas=N</c>, <c>storage=mapped</c> or <c>storage=memory</c>, and any number of labels. For example, <c>label=disk=ssd</c>
-    /// requires members with the label <c>disk=ssd</c>.
+    /// <c>replicas=N</c>, <c>storage=mapped</c> or <c>storage=memory</c>, <c>partition-by=key</c>, and any number of labels. For example,
+    /// <c>label=disk=ssd</c> requires members with the label <c>disk=ssd</c>.
     /// </remarks>
     public string Groups
     {
@@ -71,6 +71,7 @@ public sealed partial class QuorateOptions
                 group.Replicas ?? 0) is { } refusal) return $"groups: '{part}': {RefusalTexts.Reword(refusal)}";
             if (GroupCatalog.ValidateStorage(group.Storage ?? GroupRow.Disk) is { } level)
                 return $"groups: '{part}': {RefusalTexts.Reword(level)}";
+            if (group is { IsByKey: true, Protocol: GroupRow.Gossip }) return $"groups: '{part}': a gossip group has no partitions";
             if (!names.Add(group.Name)) return $"groups: {group.Name} appears twice in {Groups}";
         }
         return names.Count == 0 || Protocol is "raft" or "multi-paxos" or "zab" ? null
@@ -110,6 +111,8 @@ public sealed partial class QuorateOptions
             "" or "partitions" when isNumber => (group with { Partitions = number }, ""),
             "replicas" when isNumber => (group with { Replicas = number }, ""),
             "storage" => (group with { Storage = value.ToLowerInvariant() }, ""),
+            "partition-by" => SettingValues.MatchChoice(value, ["name", "key"]) is ("name" or "key") and var by
+                ? (group with { IsByKey = by == "key" }, "") : (group, $"partition-by is name or key, not '{value}'"),
             "" or "protocol" => (group with { Protocol = SettingValues.MatchChoice(value, GroupCatalog.Protocols) }, ""),
             "partitions" or "replicas" => (group, $"'{value}' is not a valid number of {name}"),
             "label" or "labels" => Wire.Labels.Parse($"{Wire.Labels.Text(group.Labels)},{value}", isChoice: true,

@@ -44,9 +44,9 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
 
     public IStateMachine CreatePartitionMachine() => new PartitionStateMachine(eventLog: eventLog, own: own);
 
-    public IFrontend CreatePartitionFrontend(IStateMachine machine, ISessions sessions, Member member, int partition) =>
+    public IFrontend CreatePartitionFrontend(IStateMachine machine, ISessions sessions, Member member, int partition, KeyShare keys) =>
         new TypedFrontend(((PartitionStateMachine)machine).Store, sessions, Frontend.Shares,
-            new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration))
+            new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration) { Keys = keys })
         {
             Gate = _gate, Metrics = _typed,
         };

@@ -8,13 +8,22 @@ public sealed class SharedCluster : IAsyncLifetime
 
     /// <summary>A group of <see cref="Partitions"/> partitions.</summary>
     public const string Group = "orders";
+    /// <summary>A group of <see cref="Partitions"/> partitions that is partitioned by key.</summary>
+    public const string KeyedGroup = "spread";
+
     public const int Partitions = 4;
     public const string GossipGroup = "presence";
 
     /// <summary>Gets the members. Their election timeout is so long that a stall of two seconds disconnects no client.</summary>
     internal Cluster Cluster { get; } = Cluster.Start(3, "electionTimeoutMs=3000", "minSessionTimeout=24s");
 
-    public Task InitializeAsync() => CreateGroupsAsync(Cluster);
+    public async Task InitializeAsync()
+    {
+        await CreateGroupsAsync(Cluster);
+        await using var client = Cluster.Connect();
+        var byKey = new QuorateGroupOptions { Partitions = Partitions, PartitionBy = QuoratePartitionBy.Key };
+        await client.Groups.CreateAsync(KeyedGroup, byKey);
+    }
 
     internal static async Task CreateGroupsAsync(Cluster cluster)
     {

@@ -35,6 +35,7 @@ public sealed partial class ReleaseUpgradeTests
         Run(Mode.Quorate, "groups", "create", "r", "--partitions", "4", "--servers", members.Servers);
         RunOldClient(members, "fill", "r");
         AssertOldClientFindsItsData(members, "r");
+        AssertOldClientCannotUseKeyedGroup(members);
         AssertOldReleaseIsRefused((QuorateMember)members[0]);
     }
 
@@ -119,6 +120,17 @@ public sealed partial class ReleaseUpgradeTests
             .Where(line => line.Split(' ')[0] is var group && (groups.Contains(group) || group == "cookie:"));
         string[] printed = RunOldClient(members, "show", groups).TrimEnd('\n').Split('\n');
         Assert.Equal(expected.Select(WithoutVersion), printed.Select(WithoutVersion));
+    }
+
+    private void AssertOldClientCannotUseKeyedGroup(Ensemble members)
+    {
+        Run(Mode.Quorate, "groups", "create", "k", "--partitions", "2", "--partition-by", "key", "--servers", members.Servers);
+        var put = Child.Run(_scratch, [s_oldCommand, "map", "put", "m", "a", "1", "--group", "k", "--servers", members.Servers], 60);
+        Assert.NotEqual(0, put.Code);
+        Assert.Contains("partitioned by key", put.Err, StringComparison.Ordinal);
+        var list = Child.Run(_scratch, [s_oldCommand, "groups", "--json", "--servers", members.Servers], 60);
+        Assert.Equal(0, list.Code);
+        Assert.Contains("upgrade the client", list.Out, StringComparison.Ordinal);
     }
 
     private static void AssertOldReleaseIsRefused(QuorateMember member)

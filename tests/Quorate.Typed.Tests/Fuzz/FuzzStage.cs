@@ -176,9 +176,9 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
 
     public void OnBroken(int partition, Exception broken) => Assert.Fail($"partition {partition} failed: {broken}");
 
-    public IFrontend CreatePartitionFrontend(IStateMachine machine, ISessions sessions, Member member, int partition) =>
+    public IFrontend CreatePartitionFrontend(IStateMachine machine, ISessions sessions, Member member, int partition, KeyShare keys) =>
         new TypedFrontend(((PartitionStateMachine)machine).Store, sessions, _shares!,
-            new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration));
+            new PartitionView(member, sessions, () => ((SessionHost)sessions).Configuration) { Keys = keys });
 
     public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member)
     {

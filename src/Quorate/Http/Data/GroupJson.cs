@@ -15,6 +15,8 @@ internal static class GroupJson
     public static string NameOf(QuorateReplication replication) =>
         replication == QuorateReplication.Asynchronous ? "asynchronous" : "synchronous";
 
+    public static string NameOf(QuoratePartitionBy partitionBy) => partitionBy == QuoratePartitionBy.Key ? "key" : "name";
+
     /// <summary>Writes the group's properties into the current object.</summary>
     public static void Write(Utf8JsonWriter writer, QuorateGroupView group)
     {
@@ -30,6 +32,7 @@ internal static class GroupJson
         foreach (int member in group.Members) writer.WriteNumberValue(member);
         writer.WriteEndArray();
         writer.WriteString("trouble", group.Trouble);
+        writer.WriteString("partitionBy", NameOf(group.PartitionBy));
     }
 
     public static void Write(Utf8JsonWriter writer, IReadOnlyList<QuorateGroupView> groups)

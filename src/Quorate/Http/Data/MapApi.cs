@@ -23,15 +23,15 @@ internal sealed class MapApi(MemberClient member, DataRequestRunner answers, Map
     }
 
     /// <summary>Opens the map that a request names. Without the request's token, this fails when no member answers.</summary>
-    public static Task<TextMap> OpenAsync(HttpContext context, MemberClient member, string name) =>
-        TextMap.OpenAsync(member.GroupOf(context), name, context.Request.Query["keyType"].ToString(), "keyType", CancellationToken.None);
+    public static Task<TextMap> OpenAsync(HttpContext context, MemberClient member, string name, string key = "") => TextMap.OpenAsync(
+        member.GroupOf(context), name, context.Request.Query["keyType"].ToString(), "keyType", CancellationToken.None, key);
 
     private async Task HandleImmediateAsync(HttpContext context)
     {
         var path = DataPath.Of(context);
         bool reads = HttpMethods.IsGet(context.Request.Method) || HttpMethods.IsHead(context.Request.Method);
         if (path.Key is null && !reads) throw new FormatException("the key is missing: /api/maps/NAME/KEY");
-        var map = await OpenAsync(context, member, path.Name).ConfigureAwait(false);
+        var map = await OpenAsync(context, member, path.Name, path.Key ?? "").ConfigureAwait(false);
 
         // The request's token is not passed: a call then fails when no member responds, and a broken connection does not cancel a change.
         await (path.Key is not { } key ? PageAsync(context, map) : reads ? GetAsync(context, map.All, key)

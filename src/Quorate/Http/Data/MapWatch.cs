@@ -3,7 +3,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using Quorate.Client;
-using Quorate.Wire;
+using Quorate.Client.Core;
 
 namespace Quorate.Http.Data;
 
@@ -40,6 +40,8 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
         // An outage is reported now. Once the watch has started, it continues through outages of any length.
         var map = await MapApi.OpenAsync(context, member, path.Name).ConfigureAwait(false);
         var range = map.RangeOf(prefix);
+        if (map.Rows.Client.Group.Layout is not null)
+            await RowPages.CountAsync(map.Rows, KeyRange.None, "count", default).ConfigureAwait(false);
         context.Response.ContentType = ContentType;
         context.Response.Headers.CacheControl = "no-store";
         context.Response.Headers[ProxyBuffering] = "no";
@@ -48,7 +50,7 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
         // Without this, application shutdown would wait for the stream to end.
         var stopping = context.RequestServices?.GetService<IHostApplicationLifetime>()?.ApplicationStopping ?? CancellationToken.None;
         using var either = CancellationTokenSource.CreateLinkedTokenSource(context.RequestAborted, stopping);
-        using var rows = FollowedRows.Begin(map.Rows.Client, PrimitiveKind.Map, map.Rows.NameBytes, range, either.Token);
+        using var rows = await map.Rows.FollowAsync(range, either.Token).ConfigureAwait(false);
         try
         {
             await StreamAsync(context, map, rows, either.Token).ConfigureAwait(false);
@@ -59,7 +61,7 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
         }
     }
 
-    private static async Task StreamAsync(HttpContext context, TextMap map, FollowedRows rows, CancellationToken stop)
+    private static async Task StreamAsync(HttpContext context, TextMap map, IRowFollow rows, CancellationToken stop)
     {
         var next = rows.TakeAsync(stop).AsTask();
         while (true)

@@ -12,12 +12,13 @@ internal sealed record TextMap(DataRows Rows, KeyFormat<string> Keys)
     /// <exception cref="FormatException">The key type is not known, or differs from the recorded one.</exception>
     /// <param name="keyType">The caller's key type, or an empty string.</param>
     /// <param name="option">The name of the option that sets the key type, for messages.</param>
+    /// <param name="key">The key that the caller will use, if any. Its partition is asked for the key type first.</param>
     public static async Task<TextMap> OpenAsync(
-        QuorateGroup group, string name, string keyType, string option, CancellationToken cancellationToken)
+        QuorateGroup group, string name, string keyType, string option, CancellationToken cancellationToken, string key = "")
     {
         var rows = (group as ConnectedGroup ?? ((ConnectedClient)group).DefaultGroup).RowsOf(PrimitiveKind.Map, name);
         var named = keyType.Length > 0 ? TextKeys.Of(keyType) : null;
-        var (recorded, isText) = await QueryKeyFamilyAsync(rows, cancellationToken).ConfigureAwait(false);
+        var (recorded, isText) = await KeyFamilyQuery.RunAsync(rows, key, named is not null, cancellationToken).ConfigureAwait(false);
         if (named is { Family.IsKnown: true } && recorded.IsKnown && named.Family != recorded)
             throw new FormatException($"the keys of {rows} are of type {recorded}, not {named.Family}: omit {option}");
         if (named is null && !recorded.IsKnown && !isText)
@@ -34,22 +35,4 @@ internal sealed record TextMap(DataRows Rows, KeyFormat<string> Keys)
     /// <summary>Gets the view of the keys that begin with a prefix, from a first key on. Either may be empty.</summary>
     public ConnectedMap<string, byte[]> Part(string prefix, string first = "") =>
         new(Rows.Client, Rows, Keys, first.Length > 0 ? RangeOf(prefix).From(Keys.BytesOf(first)) : RangeOf(prefix));
-
-    private static async Task<(KeyFamily Recorded, bool IsText)> QueryKeyFamilyAsync(DataRows rows, CancellationToken cancellationToken)
-    {
-        var call = rows.Begin();
-        try
-        {
-            await rows.RunAsync(call, DataOperation.Family, "family", cancellationToken).ConfigureAwait(false);
-        }
-        catch (Exception refused) when (refused is QuorateNotAllowedException || refused.GetType() == typeof(InvalidOperationException))
-        {
-            // An older member does not know this read. A missing permission is reported by the call that follows, in its own terms.
-            return (default, true);
-        }
-        var r = new ByteReader(call.Bytes.Written);
-        var answer = (KeyFamily.From(r.Int64()), r.Bool());
-        call.Recycle();
-        return answer;
-    }
 }
