@@ -284,7 +284,8 @@ public abstract class QuorateGroup
     /// </summary>
     /// <remarks>
     /// A transaction is cheapest within one partition. Names with the same prefix before a colon, such as <c>shop:orders</c> and
-    /// <c>shop:mail</c>, always share a partition. If the callback throws, nothing is written.
+    /// <c>shop:mail</c>, share a partition. In a group that is partitioned by key, so do keys with the same tag, such as
+    /// <c>{alice}cart</c> and <c>{alice}address</c>. If the callback throws, nothing is written.
     /// </remarks>
     /// <param name="work">
     /// The function that reads and writes through the transaction. It may run several times, so it should have no other side effects.
