@@ -38,6 +38,27 @@ public sealed class ContractTests(Instances instances) : IClassFixture<Instances
     }
 
     [Fact]
+    public async Task In_a_group_partitioned_by_key_an_outage_of_one_partition_fails_only_its_own_keys()
+    {
+        await using var cluster = await QuorateInMemoryCluster.StartAsync(o => o.Groups = "cache=3:replicas=1:partition-by=key");
+        await using var client = cluster.Connect();
+        var cache = CacheOf(client, options => (options.Group, options.Timeout) = ("cache", TimeSpan.FromSeconds(3)));
+        string[] keys = [.. Enumerable.Range(0, 30).Select(number => $"key{number}")];
+        using var stop = new CancellationTokenSource(TimeSpan.FromSeconds(60));
+        await client.GetGroup("cache").GetMap<string, byte[]>("cache").CountAsync(stop.Token); // waits until all partitions serve
+        foreach (string key in keys) cache.Set(key, [1]);
+
+        await cluster.StopAsync(cluster.Leader % 3 + 1);
+        bool[] first = await Task.WhenAll(keys.Select(IsServedAsync)), duringKnownOutage = await Task.WhenAll(keys.Select(IsServedAsync));
+
+        Assert.InRange(first.Count(isServed => isServed), 15, 25);
+        Assert.Equal(first, duringKnownOutage);
+
+        async Task<bool> IsServedAsync(string key) =>
+            await Record.ExceptionAsync(async () => Assert.Equal([1], await cache.GetAsync(key))) is null;
+    }
+
+    [Fact]
     public async Task A_badly_encoded_setting_does_not_affect_the_others()
     {
         var map = instances.Member.GetMap<string, byte[]>("encoded");

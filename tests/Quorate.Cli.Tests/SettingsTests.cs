@@ -88,6 +88,20 @@ public class SettingsTests
     public void Groups_are_read_as_people_type_them(string groups) => AreBoth(Read(sets: ["groups=" + groups]));
 
     [Fact]
+    public void A_group_is_partitioned_by_key_however_the_option_is_spelled()
+    {
+        QuorateOptions[] spellings =
+        [
+            Read(sets: ["groups=carts=16:partition-by=key,orders=8"]),
+            Read("""{ "groups": { "carts": { "partitions": 16, "partitionBy": "Key" }, "orders": 8 } }"""),
+            Read(environment: new() { ["Quorate__Groups__carts__PartitionBy"] = "key", ["Quorate__Groups__orders"] = "8" }),
+        ];
+        Assert.All(spellings, options => Assert.Equal([true, null], options.WantedGroups().Select(static g => g.IsByKey)));
+        Assert.EndsWith("partition-by is name or key, not 'hash'", ErrorOf(() => Read(sets: ["groups=carts=2:partition-by=hash"])),
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Groups_may_be_a_list_or_an_object_in_every_place()
     {
         AreBoth(Read("""{ "groups": { "orders": 8, "cache": { "partitions": 4, "protocol": "primary-backup" } } }"""));

@@ -116,7 +116,7 @@ internal sealed class NewCluster : IDisposable
                 var into = group.Storage == GroupRow.Mapped ? _store.OpenMapped() : _store;
                 var formed = WithOnlyVoter(IncludeSurvivor(row.Present), _survivor.Self, into.Identity.Directory);
                 kept.Add((row.Number, formed, Recover(copy!, into, formed, jump)));
-                into.Assignments.Set(Groups.GroupHost.AssignmentOf(group, row, AssignmentState.Begun, formed));
+                into.Assignments.Set(Groups.CatalogAssignments.Of(group, row, AssignmentState.Begun, formed));
             }
             catalog.RecoverGroup(group.Name, kept);
         }

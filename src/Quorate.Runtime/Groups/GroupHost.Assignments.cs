@@ -125,15 +125,8 @@ internal sealed partial class GroupHost
     {
         var formed = p.Formed;
         Mutants.Swap(Mutant.JoinerTakesItselfForFounder, ref formed, p.Wanted);
-        return AssignmentOf(group, p, state, formed);
+        return CatalogAssignments.Of(group, p, state, formed);
     }
-
-    public static ReplicaAssignment AssignmentOf(GroupRow group, GroupPartition p, AssignmentState state, ClusterConfiguration formed) =>
-        new(p.Number, state, group.Name, group.Protocol, group.EpochOf(p), formed)
-        {
-            EntriesAreVotes = GroupProtocol.Find(group.Protocol, new AgreementOptions()) is { EntriesAreVotes: true },
-            Keys = group.ShareOf(p),
-        };
 
     private void Write(MemberStore store, ReplicaAssignment assignment) =>
         _written[assignment.Partition] = store.Assignments.Set(assignment);

@@ -135,8 +135,7 @@ public sealed class KeyedGroupTests(SharedCluster shared) : SharedClusterTest(sh
     }
 
     [Theory]
-    [MemberData(nameof(Groups))]
-    [InlineData(Group)]
+    [MemberData(nameof(AllGroups))]
     public async Task One_use_of_a_newer_fence_locks_the_older_holder_out_of_every_key(string lockGroup)
     {
         var (older, newer) = (Connect(), Connect());

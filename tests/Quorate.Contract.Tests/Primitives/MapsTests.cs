@@ -8,7 +8,7 @@ namespace Quorate.Contract.Tests.Primitives;
 /// </summary>
 public sealed class MapsTests(SharedCluster shared) : SharedClusterTest(shared)
 {
-    [Theory, MemberData(nameof(Groups))]
+    [Theory, MemberData(nameof(AllGroups))]
     public async Task A_read_at_any_member_shows_every_acknowledged_write(string group)
     {
         var variables = Enumerable.Range(0, 3).Select(i => ConnectTo(i).GetGroup(group).GetVariable<int>(Name)).ToArray();
@@ -21,7 +21,7 @@ public sealed class MapsTests(SharedCluster shared) : SharedClusterTest(shared)
         }
     }
 
-    [Theory, MemberData(nameof(Groups))]
+    [Theory, MemberData(nameof(AllGroups))]
     public async Task Versions_grow_over_a_removal_and_a_failed_condition_changes_nothing(string group)
     {
         var map = Connect(group).GetMap<string, int>(Name);
@@ -38,7 +38,7 @@ public sealed class MapsTests(SharedCluster shared) : SharedClusterTest(shared)
         Assert.Equal(new Entry<string, int>("a", 3, second.Value), await map.GetAsync("a", Stop));
     }
 
-    [Theory, MemberData(nameof(Groups))]
+    [Theory, MemberData(nameof(AllGroups))]
     public async Task Concurrent_updates_lose_nothing(string group)
     {
         QuorateMap<string, int>[] maps = [Connect(group).GetMap<string, int>(Name), Connect(group).GetMap<string, int>(Name)];
@@ -46,7 +46,7 @@ public sealed class MapsTests(SharedCluster shared) : SharedClusterTest(shared)
         Assert.Equal(16, await maps[0].GetValueOrDefaultAsync("a", Stop));
     }
 
-    [Theory, MemberData(nameof(Groups))]
+    [Theory, MemberData(nameof(AllGroups))]
     public async Task Entries_are_sorted_by_every_key_type_and_views_select_a_part(string group)
     {
         var client = Connect(group);
@@ -68,7 +68,7 @@ public sealed class MapsTests(SharedCluster shared) : SharedClusterTest(shared)
         }
     }
 
-    [Theory, MemberData(nameof(Groups))]
+    [Theory, MemberData(nameof(AllGroups))]
     public async Task A_follow_shows_whole_states_and_always_the_last(string group)
     {
         var client = Connect(group);
@@ -91,7 +91,7 @@ public sealed class MapsTests(SharedCluster shared) : SharedClusterTest(shared)
         await writes;
     }
 
-    [Theory, MemberData(nameof(Groups))]
+    [Theory, MemberData(nameof(AllGroups))]
     public async Task A_watch_shows_what_exists_and_then_each_change_in_order(string group)
     {
         var map = Connect(group).GetMap<string, int>(Name);
@@ -104,7 +104,7 @@ public sealed class MapsTests(SharedCluster shared) : SharedClusterTest(shared)
         Assert.Equal(new MapChange<string, int>("old", null, false), await changes.NextAsync());
     }
 
-    [Theory, MemberData(nameof(Groups))]
+    [Theory, MemberData(nameof(AllGroups))]
     public async Task An_entry_ends_with_its_time_to_live_and_not_with_that_of_another(string group)
     {
         var map = Connect(group).GetMap<string, int>(Name);
@@ -114,7 +114,7 @@ public sealed class MapsTests(SharedCluster shared) : SharedClusterTest(shared)
         Assert.NotNull(await map.GetAsync("long", Stop));
     }
 
-    [Theory, MemberData(nameof(Groups))]
+    [Theory, MemberData(nameof(AllGroups))]
     public async Task A_registered_entry_belongs_to_its_last_writer_and_ends_with_it(string group)
     {
         var (map, other) = (Connect(group).GetMap<string, int>(Name), Connect());
@@ -129,7 +129,7 @@ public sealed class MapsTests(SharedCluster shared) : SharedClusterTest(shared)
         await Wait.UntilAsync(async () => await map.CountAsync(Stop) == 0);
     }
 
-    [Theory, MemberData(nameof(Groups))]
+    [Theory, MemberData(nameof(AllGroups))]
     public async Task Sets_multimaps_and_trees_hold_what_was_added_and_remove_whole_parts(string group)
     {
         var client = Connect(group);
@@ -150,7 +150,7 @@ public sealed class MapsTests(SharedCluster shared) : SharedClusterTest(shared)
         Assert.Equal("/europe", (await tree.ReadChildrenAsync("/", Stop).SingleAsync(Stop)).Key);
     }
 
-    [Theory, MemberData(nameof(Groups))]
+    [Theory, MemberData(nameof(AllGroups))]
     public async Task A_name_that_was_used_with_another_type_is_an_error(string group)
     {
         var client = Connect(group);

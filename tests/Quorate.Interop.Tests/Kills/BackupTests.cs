@@ -41,6 +41,20 @@ public sealed class BackupTests
     }
 
     [InteropFact(Needs.Quorate)]
+    public void A_recovered_group_is_still_partitioned_by_key()
+    {
+        using var all = Ensemble.Start(zookeeper: false, 1, s_setting);
+        var member = (QuorateMember)all[0];
+        string[] keys = ["a", "b", "c", "d", "e", "f"];
+        Ask(all, "groups", "create", "carts", "--partitions", "3", "--partition-by", "key");
+        foreach (string key in keys[..3]) Ask(all, "map", "put", "stock", key, "1", "--group", "carts");
+        Restore(member, BackUp(member));
+        _ = Token(all, "carts", "night"); // waits until the group serves
+        foreach (string key in keys[3..]) Ask(all, "map", "put", "stock", key, "1", "--group", "carts");
+        Assert.Equal(keys, Ask(all, "map", "list", "stock", "--group", "carts").Split('\n').Select(line => line[..1]));
+    }
+
+    [InteropFact(Needs.Quorate)]
     public void A_group_that_was_created_after_the_backup_does_not_repeat_its_tokens()
     {
         using var all = Ensemble.Start(zookeeper: false, 1, s_setting);
