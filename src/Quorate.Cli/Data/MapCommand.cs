@@ -133,8 +133,9 @@ internal static class MapCommand
         var keyType = AddKeyType(command, RecordedType);
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
+            string key = command.Arguments is [_, Argument<string> { Name: "KEY" } given, ..] ? parsed.GetValue(given) ?? "" : "";
             var map = await TextMap.OpenAsync(
-                options.GroupOf(parsed, client), parsed.GetValue(name)!, parsed.GetValue(keyType) ?? "", KeyType, cancelled);
+                options.GroupOf(parsed, client), parsed.GetValue(name)!, parsed.GetValue(keyType) ?? "", KeyType, cancelled, key);
             return await work(map, parsed, options.IsJson(parsed), cancelled);
         });
         return command;

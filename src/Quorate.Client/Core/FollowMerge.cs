@@ -19,6 +19,9 @@ internal sealed class FollowMerge(int partitions)
     /// <summary>Gets the events that may be delivered. The caller clears it.</summary>
     public ByteWriter Output { get; } = new();
 
+    /// <summary>Gets the number of partitions whose existing rows have all been added.</summary>
+    public int Listed => _held.Length - _listing;
+
     /// <summary>Determines whether to take more events of a partition. Its changes stay there while others are being listed.</summary>
     public bool Wants(int partition) => !_isListed[partition] || _listing == 0;
 

@@ -139,15 +139,22 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         cancellationToken.ThrowIfCancellationRequested();
         await WithoutTimeout().RegisterFenceAsync(cancellationToken).ConfigureAwait(false);
         var parts = await WithoutTimeout().SplitAsync(cancellationToken).ConfigureAwait(false);
-        var follows = Array.ConvertAll(parts, part =>
+        if (parts.Length == 1) return Begin(0);
+        await WithoutTimeout().CheckPartitionsAsync(cancellationToken).ConfigureAwait(false);
+        return new MergedFollow(parts.Length, Begin);
+
+        FollowedRows Begin(int index)
         {
-            var follow = FollowedRows.Begin(part, range, cancellationToken, isListed, parts.Length);
+            var follow = FollowedRows.Begin(parts[index], range, cancellationToken, isListed, parts.Length);
             if (Generation != 0) follow.LimitTo(this);
-            if (IsFenced) follow.FenceBy(part.WithReads(ReadConsistency.Session));
+            if (IsFenced) follow.FenceBy(parts[index].WithReads(ReadConsistency.Session));
             return follow;
-        });
-        return follows is [var only] ? only : new MergedFollow(follows);
+        }
     }
+
+    /// <summary>Completes when every partition of this view has shown that it has a quorum, by counting an empty range of rows.</summary>
+    public Task CheckPartitionsAsync(CancellationToken cancellationToken) =>
+        RowPages.CountAsync(WithReads(ReadConsistency.Linearizable), KeyRange.None, "count", cancellationToken);
 
     /// <summary>Has a member check the fence, by counting an empty range of rows.</summary>
     public Task CheckFenceAsync(CancellationToken cancellationToken) =>

@@ -16,7 +16,8 @@ internal interface IRowFollow : IDisposable
 /// </summary>
 internal sealed class FollowedRows : IRowFollow
 {
-    private const int TotalCredit = 1024 * 1024, MinCredit = 16 * 1024;
+    public const int MinCredit = 4 * 1024;
+    private const int TotalCredit = 1024 * 1024;
     private readonly PartitionClient _client;
     private readonly Receiver _receiver;
     private readonly Lock _gate = new();

@@ -3,35 +3,41 @@ using Quorate.Client.Core;
 namespace Quorate.Client;
 
 /// <summary>Follows a range in all partitions of a group that is partitioned by key (keys.md §5).</summary>
-internal sealed class MergedFollow(FollowedRows[] follows) : IRowFollow
+/// <param name="begin">Starts the follow in the partition with an index.</param>
+internal sealed class MergedFollow(int partitions, Func<int, FollowedRows> begin) : IRowFollow
 {
-    private const int KeptBytes = 64 * 1024;
+    /// <summary>The number of partitions that are listed at a time. Each of them buffers whole pages.</summary>
+    private const int MaxListing = 2;
 
-    private readonly FollowMerge _merge = new(follows.Length);
+    /// <summary>The size after which a batch takes no further partition's events.</summary>
+    private const int BatchBytes = 256 * 1024;
+
+    private readonly FollowMerge _merge = new(partitions);
+    private readonly List<FollowedRows> _follows = [];
 
     /// <summary>The pending call of each partition. They stay pending between two calls of the reader, who uses one token.</summary>
-    private readonly Task<ByteWriter>?[] _taking = new Task<ByteWriter>?[follows.Length];
+    private readonly Task<ByteWriter>?[] _taking = new Task<ByteWriter>?[partitions];
 
-    private bool _hasStarted;
+    /// <summary>The partition whose events are taken next, so that all get their turn.</summary>
+    private int _next;
 
     public async ValueTask<ByteWriter> TakeAsync(CancellationToken cancellationToken)
     {
-        _merge.Output.Trim(KeptBytes);
+        _merge.Output.Trim(BatchBytes / 4);
         _merge.Output.Clear();
         while (_merge.Output.Length == 0)
         {
-            for (int i = 0; i < follows.Length; i++)
-                if (_merge.Wants(i)) _taking[i] ??= follows[i].TakeAsync(cancellationToken).AsTask();
-
-            // Nothing is delivered until every partition has answered, so that an outage is not taken for a smaller map.
-            var pending = _taking.OfType<Task>();
-            await (_hasStarted ? Task.WhenAny(pending) : Task.WhenAll(pending)).ConfigureAwait(false);
-            _hasStarted = true;
-            for (int i = 0; i < follows.Length; i++)
+            while (_follows.Count < Math.Min(partitions, _merge.Listed + MaxListing)) _follows.Add(begin(_follows.Count));
+            for (int i = 0; i < _follows.Count; i++)
+                if (_merge.Wants(i)) _taking[i] ??= _follows[i].TakeAsync(cancellationToken).AsTask();
+            await Task.WhenAny(_taking.OfType<Task>()).ConfigureAwait(false);
+            for (int left = partitions; left > 0 && _merge.Output.Length < BatchBytes; left--, _next = (_next + 1) % partitions)
             {
-                if (_taking[i] is not { IsCompleted: true } taken) continue;
-                _taking[i] = null;
-                _merge.Add(i, (await taken.ConfigureAwait(false)).Written);
+                if (_taking[_next] is not { IsCompleted: true } taken) continue;
+                _taking[_next] = null;
+                var events = await taken.ConfigureAwait(false);
+                _merge.Add(_next, events.Written);
+                events.Trim(FollowedRows.MinCredit);
             }
         }
         return _merge.Output;
@@ -39,7 +45,7 @@ internal sealed class MergedFollow(FollowedRows[] follows) : IRowFollow
 
     public void Dispose()
     {
-        foreach (var follow in follows) follow.Dispose();
+        foreach (var follow in _follows) follow.Dispose();
         foreach (var abandoned in _taking.OfType<Task>()) CrossPartitionTransactions.Observe(abandoned);
     }
 }

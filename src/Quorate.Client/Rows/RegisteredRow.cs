@@ -89,10 +89,11 @@ internal sealed class RegisteredRow(PartitionClient client, DataRows rows, KeyFa
         _removed.TrySetResult();
     }
 
-    /// <summary>An entry that was never made waits for a lost partition. One that was made continues only in a replaced cluster.</summary>
+    /// <summary>Waits for the successor of a lost partition or a replaced cluster, and creates the entry there.</summary>
     private bool TryRestart()
     {
-        if (!IsWanted || (WasCreated && _at is not { Core.IsReplaced: true }) || !client.TryRepost(_at, this, Begin)) return false;
+        WaitsIndefinitely |= WasCreated;
+        if (!IsWanted || !client.TryRepost(_at, this, Begin)) return false;
         _at = null;
         return true;
     }

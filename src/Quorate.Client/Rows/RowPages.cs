@@ -13,11 +13,13 @@ internal static class RowPages
     {
         var items = new List<T>();
         var parts = await rows.InThisCluster().SplitAsync(cancellationToken).ConfigureAwait(false);
+        var sessions = new PartitionSession?[parts.Length];
         if (parts.Length > 1)
         {
             for (var merge = new PageMerge(parts.Length, range, withValues); merge.TakeRequests() is { Length: > 0 } requests;)
             {
                 await ReadPagesAsync(parts, merge, requests, verb, cancellationToken).ConfigureAwait(false);
+                foreach (var (partition, _) in requests) ThrowIfEmptied(parts[partition], ref sessions[partition]);
                 while (merge.TryNext(read, out var item)) yield return item;
             }
             yield break;
@@ -27,8 +29,16 @@ internal static class RowPages
         {
             items.Clear();
             rest = await ReadPageAsync(parts[0], rest, withValues, max, verb, read, items, cancellationToken).ConfigureAwait(false);
+            ThrowIfEmptied(parts[0], ref sessions[0]);
             foreach (var item in items) yield return item;
         }
+    }
+
+    /// <summary>Ends a listing whose partition has begun again without its data, because its remaining rows are missing.</summary>
+    private static void ThrowIfEmptied(DataRows part, ref PartitionSession? first)
+    {
+        var client = part.Client.ClientOf(part.KeySlot);
+        if ((first ??= client.Session) != client.Session) throw client.Closed();
     }
 
     /// <summary>Reads one page, and returns the remaining range or null.</summary>

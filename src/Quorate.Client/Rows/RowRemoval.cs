@@ -10,7 +10,7 @@ internal static class RowRemoval
     {
         var parts = await rows.SplitAsync(cancellationToken).ConfigureAwait(false);
         if (parts is [var only]) return await RemoveAsync(only, first, last, verb, cancellationToken).ConfigureAwait(false);
-        await Task.WhenAll(parts.Select(part => CheckAvailableAsync(part, verb, cancellationToken))).ConfigureAwait(false);
+        await Task.WhenAll(parts.Select(part => CheckAvailableAsync(part, cancellationToken))).ConfigureAwait(false);
         try
         {
             var removing = parts.Select(part => RemoveAsync(part, first, last, verb, cancellationToken));
@@ -27,13 +27,11 @@ internal static class RowRemoval
         }
     }
 
-    /// <summary>Completes when the partition has shown that it has a quorum.</summary>
-    private static async Task CheckAvailableAsync(DataRows part, string verb, CancellationToken cancellationToken)
+    private static async Task CheckAvailableAsync(DataRows part, CancellationToken cancellationToken)
     {
         try
         {
-            await RowPages.CountAsync(part.WithReads(ReadConsistency.Linearizable), KeyRange.None, verb, cancellationToken)
-                .ConfigureAwait(false);
+            await part.CheckPartitionsAsync(cancellationToken).ConfigureAwait(false);
         }
         catch (QuorateNotAllowedException)
         {

@@ -69,7 +69,7 @@ public sealed class KeyedGroupFailureTests
     }
 
     [Fact]
-    public async Task A_partition_that_restarts_empty_still_refuses_an_older_holder()
+    public async Task A_partition_that_restarts_empty_refuses_an_older_holder_ends_listings_and_gets_its_registered_entries_back()
     {
         using var cluster = Procedures.StartCluster(3, "maxSessionTimeout=5s", "groups=cache=3:replicas=1:storage=memory:partition-by=key");
         await cluster[2].UntilHoldsAsync("cache", count => count == 1);
@@ -81,11 +81,22 @@ public sealed class KeyedGroupFailureTests
         await using var other = cluster.Connect();
         await using (var grant = await other.GetLock("night").AcquireAsync(stop.Token))
             await other.GetGroup("cache").GetMap<string, int>("stock").FencedBy(grant).SetAsync(s_keys[0], 2, stop.Token);
+        var (instances, numbers) = (other.GetGroup("cache").GetMap<string, int>("alive"), other.GetGroup("cache").GetSet<int>("numbers"));
+        var entries = await Task.WhenAll(s_keys.Select(key => instances.RegisterAsync(key, 1, stop.Token)));
+        await Task.WhenAll(Enumerable.Range(0, 300).Select(number => numbers.AddAsync(number, stop.Token)));
+        await using var listing = numbers.ReadAllAsync(stop.Token).GetAsyncEnumerator(stop.Token);
+        await listing.NextAsync();
 
         cluster[2].Kill();
         await cluster[2].StartUntilReadyAsync();
         await Wait.UntilAsync(async () => await Record.ExceptionAsync(() => map.CountAsync(stop.Token)) is null);
         foreach (string key in s_keys) await Assert.ThrowsAsync<QuorateLostException>(() => stale.SetAsync(key, 1, stop.Token));
+        await Wait.UntilAsync(async () => await instances.CountAsync(stop.Token) == entries.Length);
+        var failure = await Assert.ThrowsAsync<QuorateException>(async () =>
+        {
+            for (int number = 1; await listing.MoveNextAsync(); number++) Assert.Equal(number, listing.Current);
+        });
+        Assert.Contains("was lost during this call", failure.Message, StringComparison.Ordinal);
 
         async Task<Fence> UseNextGrantAsync()
         {

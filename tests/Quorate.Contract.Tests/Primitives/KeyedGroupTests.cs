@@ -85,6 +85,20 @@ public sealed class KeyedGroupTests(SharedCluster shared) : SharedClusterTest(sh
     }
 
     [Fact]
+    public async Task A_watch_reads_only_two_partitions_ahead_of_a_stalled_reader()
+    {
+        var map = Connect(Group).GetMap<string, byte[]>(Name);
+        string[] keys = [.. s_keyInEach.Select(key => $"{{{key}}}")];
+        foreach (string key in keys) await map.SetAsync(key, [1], Stop);
+        await using var watch = map.WatchAsync(Stop).GetAsyncEnumerator(Stop);
+        await watch.NextAsync();
+
+        await map.SetAsync(keys[^1], [2], Stop);
+        while (watch.Current.Key != keys[^1]) await watch.NextAsync();
+        Assert.Equal([2], watch.Current.Entry!.Value); // its partition had not been read yet
+    }
+
+    [Fact]
     public async Task A_follow_starts_with_all_partitions_and_never_shows_half_a_transaction_on_tagged_keys()
     {
         var group = Connect(Group);

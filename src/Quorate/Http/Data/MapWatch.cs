@@ -40,8 +40,7 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
         // An outage is reported now. Once the watch has started, it continues through outages of any length.
         var map = await MapApi.OpenAsync(context, member, path.Name).ConfigureAwait(false);
         var range = map.RangeOf(prefix);
-        if (map.Rows.Client.Group.Layout is not null)
-            await RowPages.CountAsync(map.Rows, KeyRange.None, "count", default).ConfigureAwait(false);
+        if (map.Rows.Client.Group.Layout is not null) await map.Rows.CheckPartitionsAsync(default).ConfigureAwait(false);
         context.Response.ContentType = ContentType;
         context.Response.Headers.CacheControl = "no-store";
         context.Response.Headers[ProxyBuffering] = "no";
