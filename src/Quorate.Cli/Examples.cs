@@ -53,6 +53,10 @@ internal static class Examples
         "quorate map list" => ["quorate map list settings", "quorate map list settings --prefix eu/ --json"],
         "quorate map watch" => ["quorate map watch settings", "quorate map watch settings --json | while read -r change; do ./load; done"],
         "quorate counter" or "quorate counter add" => ["quorate counter add visits", "quorate counter add visits 10"],
+        "quorate queue" or "quorate queue list" => ["quorate queue list mails", "quorate queue dead list mails"],
+        "quorate queue dead" or "quorate queue dead list" => ["quorate queue dead list mails", "quorate queue dead list mails --json"],
+        "quorate queue dead retry" => ["quorate queue dead retry mails 4294967301 4294967305"],
+        "quorate queue dead remove" => ["quorate queue dead remove mails 4294967301"],
         _ => OfCommandName(path[(path.LastIndexOf(' ') + 1)..]),
     };
 

@@ -40,7 +40,7 @@ internal static class Program
             new HelpOption(), version, ServeCommand.Create(), DevCommand.Create(), StatusCommand.Create(), MembersCommand.Create(),
                 GroupsCommand.Create(),
                 LockCommand.Create(), HolderCommand.Create(), MapCommand.Create(), CounterCommand.Create(), GossipCommand.Create(),
-                MessageCommands.Publish(), MessageCommands.Subscribe(),
+                QueueCommand.Create(), MessageCommands.Publish(), MessageCommands.Subscribe(),
                 ShellCommand.Create(),
                 RingCommand.Create(), KeysCommand.Create(), UserCommand.Create(), SettingsCommand.Create(), TransferCommand.Create(), RecoverCommand.Create(), BenchCommand.Create(),
                 SimCommand.Create(), ExploreCommand.Create(), ChaosCommand.Create(), ReplayCommand.Create(),

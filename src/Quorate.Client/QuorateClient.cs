@@ -192,6 +192,10 @@ public abstract class QuorateGroup
     /// <param name="name">The name of the counter.</param>
     public virtual QuorateCounter GetCounter(string name) => throw new NotSupportedException();
 
+    /// <summary>Gets a list whose items are addressed by their index.</summary>
+    /// <param name="name">The name of the list.</param>
+    public virtual QuorateList<T> GetList<T>(string name) => throw new NotSupportedException();
+
     /// <summary>Gets a generator of unique 64-bit ids.</summary>
     /// <param name="name">The name of the generator.</param>
     public virtual QuorateIdGenerator GetIdGenerator(string name) => throw new NotSupportedException();

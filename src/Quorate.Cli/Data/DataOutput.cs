@@ -17,8 +17,10 @@ internal static class DataOutput
         else Console.WriteLine(Sanitize(Encoding.UTF8.GetString(plain), "\n\t"));
     }
 
-    public static string FormatEntry(Entry<string, byte[]> entry) =>
-        $"{Sanitize(entry.Key)}\t{Sanitize(JsonText.TextIn(entry.Value) ?? Encoding.UTF8.GetString(entry.Value))}";
+    public static string FormatEntry(Entry<string, byte[]> entry) => $"{Sanitize(entry.Key)}\t{FormatValue(entry.Value)}";
+
+    /// <summary>Formats a value as one column of a line.</summary>
+    public static string FormatValue(byte[] value) => Sanitize(JsonText.TextIn(value) ?? Encoding.UTF8.GetString(value));
 
     /// <summary>Replaces control characters, so that stored data cannot control the terminal or forge a line.</summary>
     public static string Sanitize(string text, string kept = "") =>

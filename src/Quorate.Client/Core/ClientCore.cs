@@ -28,7 +28,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         _timeouts = new CallTimeouts(_channel, settings.SessionTimeoutMicros);
         Commands = new CommandWindow(_channel, _timeouts);
         Queries = new QueryTracker(_channel, _timeouts, _reads);
-        Waiters = new WaiterTracker(_channel, _timeouts, _reads, Commands, settings.Name);
+        Waiters = new WaiterTracker(_channel, _timeouts, _reads, Commands, settings);
         Follows = new FollowTracker(_channel, _timeouts, _reads, _dialer, log);
         Registrations = new RegistrationTracker(_channel, _timeouts, Commands);
         Routes = new GroupResolver(_channel, Queries, settings.SessionTimeoutMicros);

@@ -79,6 +79,9 @@ internal abstract class Waiter(PrimitiveKind kind, byte[] name) : Call
     /// </summary>
     public bool IsLate { get; internal set; }
 
+    /// <summary>Gets whether the members have asked this leader to resign.</summary>
+    public bool IsDisplaced { get; internal set; }
+
     public WaiterState State { get; internal set; }
 
     /// <summary>Gets the fencing token: the version of the grant, which is higher than any earlier holder's.</summary>
@@ -126,6 +129,11 @@ internal abstract class Waiter(PrimitiveKind kind, byte[] name) : Call
 
     /// <summary>Reports that the grant is lost, so other clients may acquire it.</summary>
     protected internal abstract void OnLost();
+
+    /// <summary>
+    /// Reports that the leader must stop, and then call <see cref="WaiterTracker.Leave"/>. After a session timeout, the tracker calls it.
+    /// </summary>
+    protected internal virtual void OnDisplaced() => OnLost();
 
     /// <summary>Reports that <see cref="WaiterTracker.Leave"/> has completed.</summary>
     protected internal virtual void OnLeft() { }

@@ -4,10 +4,10 @@ namespace Quorate.Client.Core;
 
 /// <summary>
 /// Tracks the client's entries in wait queues (primitives.md §3). It joins a queue, watches the entry until it is granted, limits how long
-/// a work item is held, and leaves the queue.
+/// a work item is held, and leaves the queue. The leader of an election keeps watching its entry, to learn when it must resign.
 /// </summary>
 internal sealed class WaiterTracker(
-    SessionChannel channel, CallTimeouts timeouts, PendingReads reads, CommandWindow commands, string clientName)
+    SessionChannel channel, CallTimeouts timeouts, PendingReads reads, CommandWindow commands, ClientSettings settings)
 {
     private readonly SortedSet<Waiter> _waiters = new(Comparer<Waiter>.Create((a, b) => a.Order.CompareTo(b.Order)));
     private readonly SortedSet<Waiter> _waitDeadlines = new(Comparer<Waiter>.Create(
@@ -108,6 +108,11 @@ internal sealed class WaiterTracker(
     {
         while (_holdDeadlines.Min is { } holder && holder.HeldUntil <= channel.Now)
         {
+            if (holder.IsDisplaced)
+            {
+                Leave(holder);
+                continue;
+            }
             Remove(holder);
             holder.OnLost();
         }
@@ -139,6 +144,7 @@ internal sealed class WaiterTracker(
     public bool TryRefuseWatch(long id, AnswerCode code, string reason)
     {
         if (!_watches.TryGetValue(id, out var waiter)) return false;
+        if (waiter.State == WaiterState.Held) return true; // it still leads, and requests the watch again on its next connection
         End(waiter, code == AnswerCode.NotAllowed ? WaitFailure.NotAllowed : WaitFailure.Invalid, reason);
         return true;
     }
@@ -149,11 +155,16 @@ internal sealed class WaiterTracker(
         long id = r.Int64(), zxid = r.Int64();
         bool exists = r.Bool();
         r.Int64(); // the row's version
-        var entry = new ByteReader(r.Sized());
+        var value = r.Sized();
+        var entry = new ByteReader(value);
         if (r.Failed) return false;
         channel.Observe(zxid);
         if (!_watches.TryGetValue(id, out var waiter)) return true;
-        if (!exists)
+        if (waiter.State == WaiterState.Held)
+        {
+            if (!exists || (WaiterEntry.FlagsOf(value) & EntryFlags.Displaced) != 0) Displace(waiter);
+        }
+        else if (!exists)
         {
             // The entry was removed from the queue, but its caller is still waiting.
             Unwatch(waiter);
@@ -216,7 +227,7 @@ internal sealed class WaiterTracker(
     private void WriteJoin(Waiter waiter, long number, ByteWriter into)
     {
         (waiter.JoinNumber, waiter.SentAt) = (number, channel.Now);
-        waiter.WriteJoin(into, clientName);
+        waiter.WriteJoin(into, settings.Name);
     }
 
     private void Rejoin(Waiter waiter)
@@ -272,7 +283,17 @@ internal sealed class WaiterTracker(
             waiter.IsLate = isLate;
             if (!isLate) Limit(waiter, waiter.SentAt);
         }
+        if (waiter.Kind == PrimitiveKind.Election) _watches.Add(waiter.WatchId = reads.EnqueueNew(), waiter);
         waiter.OnGranted();
+    }
+
+    /// <summary>Ends a leadership for its caller. The entry stays in the queue, and delays the successor, while the caller stops.</summary>
+    private void Displace(Waiter leader)
+    {
+        Unwatch(leader);
+        (leader.IsDisplaced, leader.HeldUntil) = (true, channel.Now + settings.SessionTimeoutMicros);
+        _holdDeadlines.Add(leader);
+        leader.OnDisplaced();
     }
 
     private void End(Waiter waiter, WaitFailure end, string reason)

@@ -26,6 +26,8 @@ internal sealed partial class ConnectedClient
 
     public override QuorateIdGenerator GetIdGenerator(string name) => DefaultGroup.GetIdGenerator(name);
 
+    public override QuorateList<T> GetList<T>(string name) => DefaultGroup.GetList<T>(name);
+
     public override QuorateWorkQueue<T> GetWorkQueue<T>(string name, WorkQueueOptions? options = null) =>
         DefaultGroup.GetWorkQueue<T>(name, options);
 

@@ -63,6 +63,8 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     public override QuorateIdGenerator GetIdGenerator(string name) =>
         _generators.GetOrAdd(ValidateName(name), static (key, group) => new(group.RowsOf(PrimitiveKind.IdGenerator, key)), this);
 
+    public override QuorateList<T> GetList<T>(string name) => new ConnectedList<T>(RowsOf(PrimitiveKind.List, name));
+
     public override QuorateWorkQueue<T> GetWorkQueue<T>(string name, WorkQueueOptions? options = null) =>
         new ConnectedWorkQueue<T>(PartitionOf(name), RowsOf(PrimitiveKind.WorkQueue, name), QueuePart.Items, Queues.Checked(options));
 

@@ -1,3 +1,5 @@
+using Quorate.Wire;
+
 namespace Quorate.Client;
 
 /// <summary>Implements a lock over a wait queue.</summary>
@@ -65,6 +67,40 @@ internal sealed partial class ConnectedElection(PartitionClient client, WaitQueu
 
     public override async Task<Holder?> GetLeaderAsync(CancellationToken cancellationToken = default) =>
         await queue.GetHoldersAsync(cancellationToken).ConfigureAwait(false) is [var first, ..] ? first : null;
+
+    public override async Task<IReadOnlyList<ElectionCandidate>> GetCandidatesAsync(CancellationToken cancellationToken = default)
+    {
+        var rows = new DataRows(client, PrimitiveKind.Election, Name).WithReads(ReadConsistency.Linearizable);
+        var call = client.Calls.Begin(rows);
+        await call.Start((DataOperation)WaitQueueOperation.Candidates, "get_candidates", cancellationToken).ConfigureAwait(false);
+        var candidates = ReadCandidates(call.Bytes) ?? throw rows.Unreadable();
+        call.Recycle();
+        return candidates;
+    }
+
+    public override Task<bool> TransferLeadershipAsync(string candidate, CancellationToken cancellationToken = default) =>
+        SendAsync(WaitQueueOperation.Transfer, candidate, "transfer", cancellationToken);
+
+    public override Task<bool> EvictAsync(string candidate, CancellationToken cancellationToken = default) =>
+        SendAsync(WaitQueueOperation.Evict, candidate, "evict", cancellationToken);
+
+    private async Task<bool> SendAsync(WaitQueueOperation operation, string candidate, string verb, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(candidate);
+        var call = client.Calls.Begin(new DataRows(client, PrimitiveKind.Election, Name));
+        call.Arguments.Text(candidate);
+        bool isFound = await call.Start((DataOperation)operation, verb, cancellationToken).ConfigureAwait(false);
+        call.Recycle();
+        return isFound;
+    }
+
+    private static List<ElectionCandidate>? ReadCandidates(ByteWriter answer)
+    {
+        var r = new ByteReader(answer.Written);
+        var candidates = new List<ElectionCandidate>();
+        for (int left = r.Count(1); left > 0; left--) candidates.Add(new(IsLeader: r.Bool(), Name: r.Text()));
+        return r.Ok ? candidates : null;
+    }
 
     public override async Task RunAsync(Func<Leadership, CancellationToken, Task> lead, CancellationToken cancellationToken = default)
     {

@@ -4,8 +4,9 @@ namespace Quorate;
 
 /// <summary>Represents a lock, permit, leadership or work item that this client holds. Dispose the grant to release it.</summary>
 /// <remarks>
-/// A grant needs no renewal. It is held until it is disposed or the client's session is lost. If the garbage collector finds a grant that
-/// was not disposed, the client logs a warning, cancels the <see cref="Lost"/> token and releases the grant.
+/// A grant needs no renewal. It is held until it is disposed or the client's session is lost. A leadership is also lost when it is
+/// transferred or its candidate is evicted. If the garbage collector finds a grant that was not disposed, the client logs a warning,
+/// cancels the <see cref="Lost"/> token and releases the grant.
 /// </remarks>
 public abstract class Grant : IAsyncDisposable
 {

@@ -131,7 +131,7 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     public Task ReleaseAsync()
     {
         _wasReleased |= IsHeld;
-        if (TryEnd() && !_at!.TryPost(at => at.LeaveAndNotify(this, _left))) _left.TrySetResult();
+        if ((TryEnd() || IsDisplaced) && !_at!.TryPost(at => at.LeaveAndNotify(this, _left))) _left.TrySetResult();
         return _left.Task;
     }
 
@@ -203,6 +203,13 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
     {
         _left.TrySetResult();
         _granted?.TrySetException(_at!.Core.IsClosed ? client.Closed() : LostWhileWaiting("")); // it was taking over another waiter's grant
+        Lose();
+    }
+
+    protected internal override void OnDisplaced() => Lose();
+
+    private void Lose()
+    {
         if (!TryEnd()) return;
         Telemetry.Lost();
         client.Losses.Fire(_lost);

@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Quorate.Wire;
 
 namespace Quorate.Client;
@@ -23,6 +24,19 @@ internal sealed class ConnectedVariable<T>(QuorateMap<string, T> map) : QuorateV
 
     public override Task<long> SetAsync(T value, CancellationToken cancellationToken = default) =>
         map.SetAsync("", value, cancellationToken);
+
+    public override Task<long?> SetIfAbsentAsync(T value, CancellationToken cancellationToken = default) =>
+        map.TryAddAsync("", value, cancellationToken);
+
+    public override async Task<bool> CompareAndSetAsync(T expected, T value, CancellationToken cancellationToken = default)
+    {
+        var rows = ((ConnectedMap<string, T>)map).Rows;
+        byte[] wanted = rows.Values.BytesOf(expected);
+        return await SingleRow.SetIfAsync(rows, Matches, rows.Values.BytesOf(value), cancellationToken).ConfigureAwait(false);
+
+        bool Matches(byte[]? stored) => stored is not null && (stored.AsSpan().SequenceEqual(wanted)
+            || EqualityComparer<T>.Default.Equals(rows.Values.Read<T>(stored, rows).Value, expected));
+    }
 
     public override Task<long?> TryUpdateAsync(T value, long version, CancellationToken cancellationToken = default) =>
         map.TryUpdateAsync("", value, version, cancellationToken);
@@ -67,6 +81,12 @@ internal sealed class ConnectedCounter(DataRows rows) : QuorateCounter
         call.Recycle();
     }
 
+    public override Task<bool> SetIfAbsentAsync(long value, CancellationToken cancellationToken = default) =>
+        SingleRow.TrySetAsync(rows, version: 0, BytesOf(value), "set_if_absent", cancellationToken);
+
+    public override Task<bool> CompareAndSetAsync(long expected, long value, CancellationToken cancellationToken = default) =>
+        SingleRow.SetIfAsync(rows, stored => (stored is null ? 0 : NumberOf(stored)) == expected, BytesOf(value), cancellationToken);
+
     public override Task<long> AddAsync(long amount, CancellationToken cancellationToken = default) =>
         AddAsync(rows, amount, "add", cancellationToken);
 
@@ -84,7 +104,19 @@ internal sealed class ConnectedCounter(DataRows rows) : QuorateCounter
     {
         var r = new ByteReader(call.Bytes.Written);
         r.Int64();
-        var value = new ByteReader(r.Sized());
+        return NumberOf(r.Sized());
+    }
+
+    private static byte[] BytesOf(long number)
+    {
+        byte[] bytes = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(bytes, number);
+        return bytes;
+    }
+
+    private long NumberOf(ReadOnlySpan<byte> stored)
+    {
+        var value = new ByteReader(stored);
         long number = value.Int64();
         return value.Ok && value.AtEnd ? number : throw rows.Unreadable();
     }

@@ -14,6 +14,25 @@ public abstract partial class QuorateVariable<T> : QuorateData<QuorateVariable<T
     /// <returns>The new version.</returns>
     public virtual Task<long> SetAsync(T value, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
+    /// <summary>Sets the value if the variable has none.</summary>
+    /// <param name="value">The value to store.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The new version, or <see langword="null"/> if the variable already has a value.</returns>
+    public virtual Task<long?> SetIfAbsentAsync(T value, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Atomically replaces the value if it equals an expected value.</summary>
+    /// <remarks>
+    /// The stored value matches if it has the same serialized bytes as the expected value, or if the type's default equality comparer finds
+    /// the two equal. To detect every change since a read, use <see cref="TryUpdateAsync"/> instead.
+    /// </remarks>
+    /// <param name="expected">The value that the variable must have.</param>
+    /// <param name="value">The value to store.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="false"/> if the variable has another value or no value.</returns>
+    public virtual Task<bool> CompareAndSetAsync(T expected, T value, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
     /// <summary>Replaces the value if the variable has the specified version (compare-and-set).</summary>
     /// <param name="value">The value to store.</param>
     /// <param name="version">The version that the variable must have.</param>

@@ -14,6 +14,21 @@ public abstract class QuorateCounter : QuorateData<QuorateCounter>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task SetAsync(long value, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
+    /// <summary>Sets the counter's value, unless the counter has been written since it was last deleted.</summary>
+    /// <param name="value">The initial value.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="false"/> if the counter was already set or added to, even if its value is 0.</returns>
+    public virtual Task<bool> SetIfAbsentAsync(long value, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Atomically sets the counter's value if it equals an expected value.</summary>
+    /// <param name="expected">The value that the counter must have. A counter that was never written has the value 0.</param>
+    /// <param name="value">The new value.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="false"/> if the counter has another value.</returns>
+    public virtual Task<bool> CompareAndSetAsync(long expected, long value, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
     /// <summary>Atomically adds 1 to the counter.</summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>The value after the addition.</returns>

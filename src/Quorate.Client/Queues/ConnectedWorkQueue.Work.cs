@@ -1,3 +1,4 @@
+using System.Text.Unicode;
 using Quorate.Wire;
 
 namespace Quorate.Client;
@@ -80,6 +81,29 @@ internal sealed partial class ConnectedWorkQueue<T>
         waiter.Drop();
     }
 
+    public async Task ReportErrorAsync(ItemWaiter waiter, string message, CancellationToken cancellationToken)
+    {
+        ArgumentNullException.ThrowIfNull(message);
+        byte[] error = new byte[QueueLimits.MaxErrorBytes];
+        Utf8.FromUtf16(message, error, out _, out int length); // stops before the first character that does not fit
+        var call = BeginItemCommand(waiter);
+        call.Arguments.Sized(error.AsSpan(0, length));
+        if (!await SendAsync(call, QueueOperation.Report, "report_error", cancellationToken).ConfigureAwait(false)) throw Lost(waiter);
+    }
+
+    /// <summary>Records a callback's exception. The attempt fails in any case, so a refusal, as by older members, is only logged.</summary>
+    private async Task TryReportAsync(HeldItem<T> item, Exception failure, CancellationToken cancellationToken)
+    {
+        try
+        {
+            await item.ReportErrorAsync($"{failure.GetType()}: {failure.Message}", cancellationToken).ConfigureAwait(false);
+        }
+        catch (Exception refused) when (refused is QuorateException or InvalidOperationException or OperationCanceledException)
+        {
+            client.LogWork(1, $"the error of item {item.Id} of {rows} was not recorded: {refused.Message}");
+        }
+    }
+
     private async Task WorkAsync(Func<WorkItem<T>, CancellationToken, Task> work, CancellationTokenSource stopping)
     {
         try
@@ -147,6 +171,7 @@ internal sealed partial class ConnectedWorkQueue<T>
         {
             string what = item.IsHeld ? "failed" : "was lost";
             client.LogWork(2, $"item {item.Id} of {rows} {what} in attempt {item.Attempt}: {failed}");
+            if (item.IsHeld) await TryReportAsync(item, failed, either.Token).ConfigureAwait(false);
         }
     }
 

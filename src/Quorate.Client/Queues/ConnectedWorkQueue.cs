@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using System.Text;
 using Quorate.Wire;
 
 namespace Quorate.Client;
@@ -29,6 +31,60 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
 
     public override Task AddAsync(T value, TimeSpan delay, CancellationToken cancellationToken = default) =>
         AddAsync(value, Queues.Delay(delay, nameof(delay)), cancellationToken);
+
+    public override async Task AddRangeAsync(IEnumerable<T> values, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(values);
+        if (part != QueuePart.Items) throw new InvalidOperationException($"Cannot add several items to the dead letters of {rows}.");
+        var call = rows.Begin();
+        int at = call.Arguments.Length, count = 0;
+        call.Arguments.Int32(0);
+        foreach (var value in values)
+        {
+            if (++count > QueueLimits.MaxAdded)
+                throw new ArgumentException($"At most {QueueLimits.MaxAdded} items can be added at once. Split them.", nameof(values));
+            call.Bytes.Clear();
+            rows.Values.Write(value, call.Bytes);
+            call.Arguments.Sized(call.Bytes.Written);
+            RequestSize.Check(call.Arguments.Length, "The items have at least");
+        }
+        call.Arguments.PatchInt32(at, count);
+        await SendAsync(call, QueueOperation.AddMany, "add_range", cancellationToken).ConfigureAwait(false);
+    }
+
+    public override async IAsyncEnumerable<WorkItemInfo<T>> ReadAllAsync(
+        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    {
+        var view = rows.InThisCluster();
+        var items = new List<WorkItemInfo<T>>();
+        for (bool hasMore = true; hasMore;)
+        {
+            var call = view.Begin();
+            call.Arguments.Byte((byte)part);
+            call.Arguments.Int64(items is [.., var last] ? last.Id + 1 : 0);
+            await view.RunAsync(call, (DataOperation)QueueOperation.List, "read", cancellationToken).ConfigureAwait(false);
+            hasMore = ReadPage(call.Bytes, items);
+            call.Recycle();
+            foreach (var item in items) yield return item;
+        }
+    }
+
+    public override async Task<bool> RemoveAsync(long id, CancellationToken cancellationToken = default)
+    {
+        var call = rows.Begin();
+        call.Generation = client.Generation;
+        call.Arguments.Byte((byte)part);
+        call.Arguments.Int64(id);
+        return await SendAsync(call, QueueOperation.Remove, "remove", cancellationToken).ConfigureAwait(false);
+    }
+
+    public override async Task<bool> RetryDeadLetterAsync(long id, CancellationToken cancellationToken = default)
+    {
+        var call = rows.Begin();
+        call.Generation = client.Generation;
+        call.Arguments.Int64(id);
+        return await SendAsync(call, QueueOperation.Requeue, "retry_dead_letter", cancellationToken).ConfigureAwait(false);
+    }
 
     public override async Task<long> CountAsync(CancellationToken cancellationToken = default)
     {
@@ -121,6 +177,24 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         return exists;
     }
 
+    /// <summary>Replaces the contents of the list with a page of items. Returns whether more pages follow.</summary>
+    private bool ReadPage(ByteWriter page, List<WorkItemInfo<T>> items)
+    {
+        var r = new ByteReader(page.Written);
+        items.Clear();
+        for (int left = r.Count(sizeof(long)); left > 0; left--)
+        {
+            var item = ListedItem.Read(ref r);
+            items.Add(new WorkItemInfo<T>(item.Id, default!)
+            {
+                Decoded = rows.Values.Read<T, long>(item.Value, rows, "item", item.Id), State = (WorkItemState)item.Status,
+                Attempts = item.Attempts, LastError = item.Error.IsEmpty ? null : Encoding.UTF8.GetString(item.Error),
+            });
+        }
+        bool hasMore = r.Bool();
+        return r.Ok && (items.Count > 0 || !hasMore) ? hasMore : throw rows.Unreadable();
+    }
+
     private static ByteWriter ValueOf(DataCall call)
     {
         var r = new ByteReader(call.Bytes.Written);
@@ -131,14 +205,26 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
     }
 
     /// <summary>Sends a command for a taken item. Returns false if this token no longer holds it.</summary>
-    private async Task<bool> SendItemCommandAsync(
+    private Task<bool> SendItemCommandAsync(
         ItemWaiter waiter, QueueOperation operation, string verb, CancellationToken cancellationToken, long? delayMillis = null)
+    {
+        var call = BeginItemCommand(waiter);
+        if (delayMillis is { } delay) call.Arguments.Int64(delay);
+        return SendAsync(call, operation, verb, cancellationToken);
+    }
+
+    private DataCall BeginItemCommand(ItemWaiter waiter)
     {
         var call = rows.Begin();
         call.Generation = waiter.GrantedIn;
         call.Arguments.Int64(waiter.Id);
         call.Arguments.Int64(waiter.Token);
-        if (delayMillis is { } delay) call.Arguments.Int64(delay);
+        return call;
+    }
+
+    /// <summary>Sends a command whose answer is only Done or No.</summary>
+    private async Task<bool> SendAsync(DataCall call, QueueOperation operation, string verb, CancellationToken cancellationToken)
+    {
         bool done = await RunAsync(call, operation, verb, cancellationToken).ConfigureAwait(false);
         call.Recycle();
         return done;

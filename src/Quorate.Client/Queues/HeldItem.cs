@@ -23,6 +23,9 @@ internal sealed class HeldItem<T>(ConnectedWorkQueue<T> queue, ItemWaiter waiter
     public override Task RetryAsync(TimeSpan delay, CancellationToken cancellationToken = default) =>
         queue.RetryAsync(waiter, delay, cancellationToken);
 
+    public override Task ReportErrorAsync(string message, CancellationToken cancellationToken = default) =>
+        queue.ReportErrorAsync(waiter, message, cancellationToken);
+
     public override async ValueTask DisposeAsync()
     {
         GC.SuppressFinalize(this);

@@ -1,3 +1,5 @@
+using Quorate.Client;
+
 namespace Quorate;
 
 /// <summary>Represents a work queue that delivers each item at least once, to one worker at a time.</summary>
@@ -16,11 +18,20 @@ public abstract class QuorateWorkQueue<T> : QuorateData<QuorateWorkQueue<T>>
     public virtual Task AddAsync(T value, TimeSpan delay, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
+    /// <summary>Adds several items to the queue, in order. Either all items are added or none is.</summary>
+    /// <param name="values">The items' values: at most 1,000, with at most 4 MB in total.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <exception cref="ArgumentException">There are too many items, or they are too large.</exception>
+    /// <exception cref="InvalidOperationException">This is the dead-letter queue.</exception>
+    public virtual Task AddRangeAsync(IEnumerable<T> values, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
     /// <summary>Processes items with a callback until you cancel the call. An item is completed when the callback returns.</summary>
     /// <remarks>
-    /// If the callback throws, the exception is logged and the item is retried later. If the callback returns after its token was canceled,
-    /// the item is not completed automatically; to complete it, call <see cref="WorkItem{T}.CompleteAsync"/>. If you cancel the call, the
-    /// attempts that it interrupts do not count as failures. Outages do not end this call.
+    /// If the callback throws, the exception is logged and recorded as the item's last error, and the item is retried later. If the
+    /// callback returns after its token was canceled, the item is not completed automatically; to complete it, call
+    /// <see cref="WorkItem{T}.CompleteAsync"/>. If you cancel the call, the attempts that it interrupts do not count as failures. Outages
+    /// do not end this call.
     /// </remarks>
     /// <param name="parallelism">The maximum number of items to process concurrently.</param>
     /// <param name="work">
@@ -42,10 +53,33 @@ public abstract class QuorateWorkQueue<T> : QuorateData<QuorateWorkQueue<T>>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task<long> CountAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
+    /// <summary>Lists the items that are not yet completed, oldest first, without taking them.</summary>
+    /// <remarks>
+    /// The items are read in pages, which do not form a snapshot. An item that stays in this queue throughout the listing is returned
+    /// exactly once. To list the dead letters, call this method on <see cref="DeadLetters"/>.
+    /// </remarks>
+    /// <param name="cancellationToken">A token that cancels the listing.</param>
+    public virtual IAsyncEnumerable<WorkItemInfo<T>> ReadAllAsync(CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Removes an item. A worker that holds the item is not interrupted, but can no longer complete it.</summary>
+    /// <remarks>To remove a dead letter, call this method on <see cref="DeadLetters"/>.</remarks>
+    /// <param name="id">The item's id.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="false"/> if this queue has no such item.</returns>
+    public virtual Task<bool> RemoveAsync(long id, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+    /// <summary>Moves a dead letter back to the main queue and resets its attempt count. It keeps its id and its last error.</summary>
+    /// <param name="id">The item's id.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="false"/> if there is no such dead letter, or if a worker has taken it.</returns>
+    public virtual Task<bool> RetryDeadLetterAsync(long id, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
     /// <summary>Gets the dead-letter queue, which holds the items that have failed the maximum number of attempts.</summary>
     /// <remarks>
-    /// You can count, take and complete dead letters like other items. <see cref="WorkItem{T}.RetryAsync"/> moves a dead letter back to the
-    /// main queue and resets its attempt count.
+    /// You can count, list, remove, take and complete dead letters like other items. <see cref="RetryDeadLetterAsync"/> and
+    /// <see cref="WorkItem{T}.RetryAsync"/> move a dead letter back to the main queue and reset its attempt count.
     /// </remarks>
     public virtual QuorateWorkQueue<T> DeadLetters => throw new NotSupportedException();
 }
@@ -85,6 +119,50 @@ public abstract class WorkItem<T> : Grant
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <exception cref="QuorateLostException">The item is no longer held.</exception>
     public virtual Task RetryAsync(TimeSpan delay, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+    /// <summary>Records why this attempt failed. Afterward, dispose the item or call <see cref="RetryAsync"/>.</summary>
+    /// <param name="message">The text for <see cref="WorkItemInfo{T}.LastError"/>. It is cut to 1,024 bytes of UTF-8.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <exception cref="QuorateLostException">The item was removed, or another worker has taken it.</exception>
+    public virtual Task ReportErrorAsync(string message, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+}
+
+/// <summary>Specifies the state of an item in a work queue.</summary>
+public enum WorkItemState
+{
+    /// <summary>The item is available to workers.</summary>
+    Ready,
+
+    /// <summary>The item waits for its initial delay or for its next attempt.</summary>
+    Delayed,
+
+    /// <summary>A worker holds the item.</summary>
+    Taken,
+}
+
+/// <summary>Describes an item in a listing of a work queue.</summary>
+/// <param name="id">The item's id.</param>
+/// <param name="value">The item's value.</param>
+public sealed class WorkItemInfo<T>(long id, T value)
+{
+    /// <summary>Gets the item's id.</summary>
+    public long Id => id;
+
+    /// <summary>Gets the item's value.</summary>
+    /// <exception cref="QuorateUnreadableException">The value cannot be deserialized.</exception>
+    public T Value => Decoded.Value;
+
+    /// <summary>Gets the item's state.</summary>
+    public WorkItemState State { get; init; }
+
+    /// <summary>Gets the number of attempts so far, including one that is in progress.</summary>
+    public int Attempts { get; init; }
+
+    /// <summary>Gets the most recently recorded reason for a failed attempt, or <see langword="null"/> if none was recorded.</summary>
+    public string? LastError { get; init; }
+
+    internal Decoded<T> Decoded { get; init; } = new(value);
 }
 
 /// <summary>Configures how a work queue retries failed items. <see cref="QuorateGroup.GetWorkQueue"/> copies the options.</summary>

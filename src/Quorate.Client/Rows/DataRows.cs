@@ -44,6 +44,8 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         PrimitiveKind.Log => "log",
         PrimitiveKind.Transaction => "transaction",
         PrimitiveKind.Lock => "lock",
+        PrimitiveKind.Election => "election",
+        PrimitiveKind.List => "list",
         PrimitiveKind.Own => "custom",
         PrimitiveKind.Groups => "groups",
         _ => kind.ToString(),

@@ -69,7 +69,7 @@ internal static class RefusalTexts
         ("a transaction that spans partitions changes rows one by one, and owns none",
             "A transaction that spans partitions cannot remove a range or create entries that belong to a session."),
         ("a queue takes one item a transaction: put both into one, or take two queues",
-            "A transaction can add only one item to each queue. Combine the items or use separate queues."),
+            "A transaction can add only one item to each queue until all members are upgraded. Combine the items, or finish the upgrade."),
         ("a transaction spans at most * partitions, not *",
             "The transaction spans {1} partitions, but the limit is {0}. Split the transaction."),
         ("who decides transactions says so first", "The session is not registered to commit transactions. Run the transaction again."),

@@ -112,8 +112,6 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         lock (_gate)
         {
             ThrowIfEnded();
-            if (_items.Exists(i => i.Queue.Name == rows.Name && i.Queue.Client == rows.Client))
-                throw new InvalidOperationException($"A transaction can add only one item to {rows}. Combine the items.");
             _items.Add((rows, item));
         }
     }

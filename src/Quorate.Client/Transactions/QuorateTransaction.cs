@@ -85,10 +85,9 @@ public abstract class QuorateTransaction
     /// <exception cref="OverflowException">The sum of this transaction's additions does not fit in 64 bits.</exception>
     public virtual void Add(QuorateCounter counter, long amount) => throw new NotSupportedException();
 
-    /// <summary>Adds an item to a work queue if and only if the transaction commits.</summary>
+    /// <summary>Adds an item to a work queue if and only if the transaction commits. Several items keep their order.</summary>
     /// <param name="queue">The work queue.</param>
     /// <param name="value">The item's value.</param>
-    /// <exception cref="InvalidOperationException">The transaction has already added an item to this queue.</exception>
     public virtual void Add<T>(QuorateWorkQueue<T> queue, T value) => throw new NotSupportedException();
 }
 

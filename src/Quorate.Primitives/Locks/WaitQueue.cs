@@ -17,7 +17,7 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
 
     private const int MaxDescriptionBytes = 1024;
 
-    /// <summary>The maximum size of a list of holders. A larger frame would break the client's connection on every retry.</summary>
+    /// <summary>The size limit of a list of holders or candidates. A larger frame would break the connection on every retry.</summary>
     private const int MaxHoldersBytes = 1024 * 1024;
 
     private readonly ByteWriter _entry = new(128);
@@ -31,11 +31,18 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
         WaitQueueOperation.Lease when kind == PrimitiveKind.Lock => Lease(ref arguments, rows),
         WaitQueueOperation.Renew when kind == PrimitiveKind.Lock => Renew(ref arguments, rows),
         WaitQueueOperation.Return when kind == PrimitiveKind.Lock => Return(arguments.Int64(), rows),
+        WaitQueueOperation.Transfer when CanDisplace(rows) => Transfer(arguments.Sized(), rows),
+        WaitQueueOperation.Evict when CanDisplace(rows) => Evict(arguments.Sized(), rows),
         _ => answer.Refuse("a line has no such command"),
     };
 
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
-        (WaitQueueOperation)operation == WaitQueueOperation.Holders ? Holders(rows, answer) : answer.Refuse("a line has no such read");
+        (WaitQueueOperation)operation switch
+    {
+        WaitQueueOperation.Holders => Holders(rows, answer),
+        WaitQueueOperation.Candidates when kind == PrimitiveKind.Election => Candidates(rows, answer),
+        _ => answer.Refuse("a line has no such read"),
+    };
 
     /// <summary>Removes the entry of an ended session or lease, and continues granting.</summary>
     public void Ended(in Row row, Rows rows)
@@ -128,7 +135,7 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
         {
             if (rows.TryGet(next.Value, out var entry))
             {
-                answer.Bytes(entry.Value);
+                Decode(entry.Value).Write(answer); // without its flags
                 count++;
                 if (answer.Length - at > MaxHoldersBytes) throw new FunctionException("one answer has no room for all who hold it");
             }
@@ -141,6 +148,7 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
     /// <summary>Grants waiters in order for as long as they fit.</summary>
     private void GrantWaiters(ref WaitQueueHead head, Rows rows)
     {
+        if (head.Successor != default && head.Holders == 0) GrantSuccessor(ref head, rows);
         Span<byte> from = stackalloc byte[WaitQueueKeys.PositionBytes];
         for (int max = MaxAtOnce; head.Waiting > 0 && head.Held < head.Capacity; max--)
         {
@@ -197,7 +205,7 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
             head.Held -= WeightOf(entry.Permits, entry.Shared);
         }
         Span<byte> place = stackalloc byte[WaitQueueKeys.PositionBytes];
-        WaitQueueKeys.WritePosition(place, row.Created);
+        WaitQueueKeys.WritePosition(place, (WaiterEntry.FlagsOf(row.Value) & EntryFlags.Promoted) != 0 ? 0 : row.Created);
         rows.Delete(place);
     }
 
@@ -227,9 +235,8 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
             rows.Delete(default);
             return;
         }
-        Span<byte> value = stackalloc byte[WaitQueueHead.Bytes];
-        head.Write(value);
-        rows.SetValue(default, value);
+        Span<byte> value = stackalloc byte[WaitQueueHead.MaxBytes];
+        rows.SetValue(default, head.Write(value));
     }
 
     private static WaiterEntry With(scoped in WaiterEntry entry, long token, long sinceMillis, bool shared) => new()

@@ -8,7 +8,8 @@ namespace Quorate.Primitives.Locks;
 /// </summary>
 internal record struct WaitQueueHead
 {
-    public const int Bytes = 40;
+    public const int MaxBytes = 56;
+    private const int CounterBytes = 40;
 
     /// <summary>The maximum total weight of the holders. For a semaphore, the most recently specified number of permits.</summary>
     public long Capacity;
@@ -22,22 +23,30 @@ internal record struct WaitQueueHead
     /// <summary>The version that separates holders, which arrived earlier, from waiters.</summary>
     public long FirstWaiting;
 
+    /// <summary>The entry that an election grants next, if it still waits by then. It is stored only while it is set.</summary>
+    public (long Session, long Number) Successor;
+
     public readonly bool IsEmpty => Holders == 0 && Waiting == 0;
 
     public static WaitQueueHead Read(ReadOnlySpan<byte> value)
     {
         var r = new ByteReader(value);
         return new WaitQueueHead { Capacity = r.Int64(), Held = r.Int64(), Holders = r.Int64(), Waiting = r.Int64(),
-            FirstWaiting = r.Int64() };
+            FirstWaiting = r.Int64(), Successor = r.AtEnd ? default : (r.Int64(), r.Int64()) };
     }
 
-    public readonly void Write(Span<byte> into)
+    /// <summary>Encodes the head, and returns the part of the buffer that it takes.</summary>
+    public readonly Span<byte> Write(Span<byte> into)
     {
         BinaryPrimitives.WriteInt64LittleEndian(into, Capacity);
         BinaryPrimitives.WriteInt64LittleEndian(into[8..], Held);
         BinaryPrimitives.WriteInt64LittleEndian(into[16..], Holders);
         BinaryPrimitives.WriteInt64LittleEndian(into[24..], Waiting);
         BinaryPrimitives.WriteInt64LittleEndian(into[32..], FirstWaiting);
+        if (Successor == default) return into[..CounterBytes];
+        BinaryPrimitives.WriteInt64LittleEndian(into[40..], Successor.Session);
+        BinaryPrimitives.WriteInt64LittleEndian(into[48..], Successor.Number);
+        return into[..MaxBytes];
     }
 }
 
@@ -51,7 +60,7 @@ internal static class WaitQueueKeys
     public const int PositionBytes = 1 + 8;
     private const byte Entry = 1, Position = 2;
 
-    /// <summary>A key that precedes all position rows.</summary>
+    /// <summary>The key of position 0, which precedes all arrivals. Only a <see cref="Wire.EntryFlags.Promoted"/> leader has it.</summary>
     public static ReadOnlySpan<byte> FirstPosition => [Position, 0, 0, 0, 0, 0, 0, 0, 0];
 
     public static void WriteEntry(Span<byte> into, long session, long number) => RowKeys.Tagged(into, Entry, session, number);

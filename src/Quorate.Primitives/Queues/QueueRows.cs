@@ -86,6 +86,9 @@ internal enum QueueRow : byte
 
     /// <summary>Part, arrival version: the key of a waiting taker's row, then its <see cref="FenceMark"/> if it has one.</summary>
     Position = 7,
+
+    /// <summary>Id: the item's last error in UTF-8, if one was recorded.</summary>
+    Error = 8,
 }
 
 /// <summary>Encodes the keys within a queue. Numbers are big-endian, so keys sort in numeric order.</summary>
@@ -102,6 +105,8 @@ internal static class QueueKeys
     public static long TakeOf(ReadOnlySpan<byte> taker) => BinaryPrimitives.ReadInt64BigEndian(taker[9..]);
 
     public static void WriteValue(Span<byte> into, long id) => RowKeys.Tagged(into, (byte)QueueRow.Value, id);
+
+    public static void WriteError(Span<byte> into, long id) => RowKeys.Tagged(into, (byte)QueueRow.Error, id);
 
     public static void Write(Span<byte> into, QueueRow row, QueuePart part, long number)
     {

@@ -1,10 +1,11 @@
 using Quorate.Wire;
+using static Quorate.Primitives.Queues.QueueItems;
 
 namespace Quorate.Primitives.Queues;
 
 /// <summary>
 /// Implements bounded queues. A producer that finds the queue full waits in a separate wait queue, with its value in its row. Each
-/// transaction admits one producer, because an item's id is the version at which it was added.
+/// transaction admits one producer, because the rules before V4 give one id to all items of a version.
 /// </summary>
 internal sealed partial class WorkQueue
 {

@@ -1,4 +1,5 @@
 using Quorate.Wire;
+using static Quorate.Primitives.Queues.QueueItems;
 
 namespace Quorate.Primitives.Queues;
 
@@ -33,6 +34,7 @@ internal sealed partial class WorkQueue
                 if (!rows.TryGet(key, out var row)) return AnswerCode.No;
                 answer.Sized(row.Value);
                 return AnswerCode.Done;
+            case QueueOperation.List: return QueueListing.ReadPage((QueuePart)arguments.Byte(), arguments.Int64(), rows, answer);
             default: return answer.Refuse("a work queue has no such read");
         }
     }
@@ -47,9 +49,7 @@ internal sealed partial class WorkQueue
             rows.Put(key, default, tellsEnd: true, lifeMillis: delayMillis);
             return;
         }
-        QueueKeys.Write(key, QueueRow.Ready, part, id);
-        rows.Put(key, default);
-        head.FirstReady = head.Ready++ == 0 ? id : Math.Min(head.FirstReady, id);
+        MarkReady(ref head, part, id, rows);
         AssignItems(ref head, part, rows);
     }
 
@@ -141,12 +141,18 @@ internal sealed partial class WorkQueue
         var head = HeadOf(from, rows);
         head.Items--;
         SetHead(from, head, rows);
-        SetState(to, taken.Id, state with { Attempts = attempts }, rows);
-        head = HeadOf(to, rows);
-        head.Items++;
-        MakeAvailable(ref head, to, taken.Id, delayMillis, rows);
-        SetHead(to, head, rows);
+        Attach(to, taken.Id, state with { Attempts = attempts }, delayMillis, rows);
         AdmitProducer(rows);
+    }
+
+    /// <summary>Adds an item that has left the other part.</summary>
+    private void Attach(QueuePart part, long id, in ItemState state, long delayMillis, Rows rows)
+    {
+        SetState(part, id, state, rows);
+        var head = HeadOf(part, rows);
+        head.Items++;
+        MakeAvailable(ref head, part, id, delayMillis, rows);
+        SetHead(part, head, rows);
     }
 
     private void EndDelay(QueuePart part, long id, Rows rows)
@@ -155,78 +161,6 @@ internal sealed partial class WorkQueue
         var head = HeadOf(part, rows);
         MakeAvailable(ref head, part, id, 0, rows);
         SetHead(part, head, rows);
-    }
-
-    /// <summary>Removes an item in any state.</summary>
-    private static void Remove(ref QueueHead head, QueuePart part, long id, Rows rows)
-    {
-        Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
-        QueueKeys.Write(key, QueueRow.Ready, part, id);
-        if (rows.TryGet(key, out _))
-        {
-            rows.Delete(key);
-            head.Ready--;
-        }
-        QueueKeys.Write(key, QueueRow.Delayed, part, id);
-        rows.Delete(key);
-        QueueKeys.Write(key, QueueRow.State, part, id);
-        rows.Delete(key);
-        QueueKeys.WriteValue(key, id);
-        rows.Delete(key[..QueueKeys.ValueBytes]);
-        head.Items--;
-    }
-
-    /// <summary>Finds an item, unless it was reassigned after this token was issued.</summary>
-    private static bool TryFind(long id, long token, Rows rows, out QueuePart part, out ItemState state)
-    {
-        part = QueuePart.Items;
-        if (!TryGetState(part, id, rows, out state) && !TryGetState(part = QueuePart.DeadLetters, id, rows, out state)) return false;
-        bool isIts = token > 0 && state.Token == token;
-        Mutants.Swap(Mutant.QueueCompletedByAnybody, ref isIts, true);
-        return isIts;
-    }
-
-    /// <summary>Finds the row and key of the consumer that holds the item with this token.</summary>
-    private static bool TryFindTaker(long id, long token, Span<byte> key, Rows rows, out Row row)
-    {
-        row = default;
-        if (!TryFind(id, token, rows, out _, out var state)) return false;
-        QueueKeys.WriteTaker(key, state.Session, state.Number);
-        return rows.TryGet(key, out row);
-    }
-
-    private static bool TryGetState(QueuePart part, long id, Rows rows, out ItemState state)
-    {
-        Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
-        QueueKeys.Write(key, QueueRow.State, part, id);
-        bool isThere = rows.TryGet(key, out var row);
-        state = isThere ? ItemState.Read(row.Value) : default;
-        return isThere;
-    }
-
-    private static void SetState(QueuePart part, long id, in ItemState state, Rows rows)
-    {
-        Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes], value = stackalloc byte[ItemState.Bytes];
-        QueueKeys.Write(key, QueueRow.State, part, id);
-        state.Write(value);
-        rows.SetValue(key, value);
-    }
-
-    private static QueueHead HeadOf(QueuePart part, Rows rows)
-    {
-        Span<byte> key = stackalloc byte[QueueKeys.HeadBytes];
-        QueueKeys.WriteHead(key, part);
-        return rows.TryGet(key, out var row) ? QueueHead.Read(row.Value) : default;
-    }
-
-    private static void SetHead(QueuePart part, in QueueHead head, Rows rows)
-    {
-        if (head == HeadOf(part, rows)) return;
-        Span<byte> key = stackalloc byte[QueueKeys.HeadBytes], value = stackalloc byte[QueueHead.Bytes];
-        QueueKeys.WriteHead(key, part);
-        head.Write(value);
-        if (head.IsEmpty) rows.Delete(key);
-        else rows.SetValue(key, value);
     }
 
     private static TakenItem Decode(ReadOnlySpan<byte> value)

@@ -1,4 +1,5 @@
 using Quorate.Wire;
+using static Quorate.Primitives.Queues.QueueItems;
 
 namespace Quorate.Primitives.Queues;
 
@@ -38,6 +39,10 @@ internal sealed partial class WorkQueue : IPrimitive
             QueueOperation.Retry => Retry(ref arguments, rows, answer),
             QueueOperation.Extend => Extend(arguments.Int64(), arguments.Int64(), rows),
             QueueOperation.Clear => Clear((QueuePart)arguments.Byte(), rows, answer),
+            QueueOperation.AddMany when rows.Level >= RulesLevel.V4 => AddMany(ref arguments, rows, answer),
+            QueueOperation.Report when rows.Level >= RulesLevel.V4 => Report(ref arguments, rows, answer),
+            QueueOperation.Remove when rows.Level >= RulesLevel.V4 => RemoveById((QueuePart)arguments.Byte(), arguments.Int64(), rows),
+            QueueOperation.Requeue when rows.Level >= RulesLevel.V4 => RequeueDeadLetter(arguments.Int64(), rows),
             _ => answer.Refuse("a work queue has no such command"),
         };
     }
@@ -61,23 +66,33 @@ internal sealed partial class WorkQueue : IPrimitive
         var value = r.Sized();
         if (part > QueuePart.DeadLetters) return answer.Refuse(UnknownPart);
         if (delay is < 0 or > MaxMillis) return answer.Refuse($"a delay has 0 to {MaxMillis} milliseconds");
-        AddItem(part, delay, value, rows);
-        answer.Int64(rows.Version);
+        answer.Int64(AddItem(part, delay, value, rows));
         return AnswerCode.Done;
     }
 
-    /// <summary>Adds an item, whose id is the current version.</summary>
-    private void AddItem(QueuePart part, long delayMillis, ReadOnlySpan<byte> value, Rows rows)
+    /// <summary>Adds items, and assigns them afterward, so that the assignments use only what remains of the log entry.</summary>
+    private AnswerCode AddMany(ref ByteReader r, Rows rows, ByteWriter answer)
     {
-        long id = rows.Version;
-        Span<byte> key = stackalloc byte[QueueKeys.ValueBytes];
-        QueueKeys.WriteValue(key, id);
-        rows.Put(key, value);
+        int count = r.Count(sizeof(int));
+        if (count > QueueLimits.MaxAdded) return answer.Refuse($"At most {QueueLimits.MaxAdded} items can be added at once.");
+        var head = HeadOf(QueuePart.Items, rows);
+        head.Items += count;
+        for (int i = 0; i < count; i++) MarkReady(ref head, QueuePart.Items, Create(r.Sized(), rows), rows);
+        AssignItems(ref head, QueuePart.Items, rows);
+        SetHead(QueuePart.Items, head, rows);
+        return AnswerCode.Done;
+    }
+
+    /// <summary>Adds an item, and returns its id.</summary>
+    private long AddItem(QueuePart part, long delayMillis, ReadOnlySpan<byte> value, Rows rows)
+    {
+        long id = Create(value, rows);
         var head = HeadOf(part, rows);
         head.Items++;
         if (delayMillis > 0) SetState(part, id, default, rows);
         MakeAvailable(ref head, part, id, delayMillis, rows);
         SetHead(part, head, rows);
+        return id;
     }
 
     private AnswerCode Take(in TakeTerms terms, in FenceMark fence, Rows rows, ByteWriter answer)
@@ -129,6 +144,8 @@ internal sealed partial class WorkQueue : IPrimitive
     private void EndTaker(in Row row, Rows rows)
     {
         var taken = Decode(row.Value);
+        if (taken.Terms.Part == QueuePart.Items && rows.Level >= RulesLevel.V4 && TryFind(taken.Id, taken.Token, rows, out _, out _))
+            SetError(taken.Id, "The worker's session ended, or it held the item for longer than MaxDuration."u8, rows);
         if (taken.Token == 0) StopWaiting(taken.Terms.Part, row.Created, rows);
         else Requeue(taken, hasFailed: true, rows);
     }
@@ -172,6 +189,42 @@ internal sealed partial class WorkQueue : IPrimitive
         var taken = Decode(row.Value);
         if (taken.Terms.Part == QueuePart.DeadLetters) Move(taken, QueuePart.Items, attempts: 0, delay, rows);
         else Requeue(taken, hasFailed: true, rows, delay);
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode Report(ref ByteReader r, Rows rows, ByteWriter answer)
+    {
+        long id = r.Int64(), token = r.Int64();
+        var error = r.Sized();
+        if (error.Length > QueueLimits.MaxErrorBytes) return answer.Refuse($"An error may have at most {QueueLimits.MaxErrorBytes} bytes.");
+        if (!TryFind(id, token, rows, out _, out _)) return AnswerCode.No;
+        SetError(id, error, rows);
+        return AnswerCode.Done;
+    }
+
+    private AnswerCode RemoveById(QueuePart part, long id, Rows rows)
+    {
+        if (!Has(QueueRow.Ready, part, id, rows) && !Has(QueueRow.State, part, id, rows)) return AnswerCode.No;
+        var head = HeadOf(part, rows);
+        Remove(ref head, part, id, rows);
+        SetHead(part, head, rows);
+        AdmitProducer(rows);
+        return AnswerCode.Done;
+    }
+
+    /// <summary>
+    /// Requeues a dead letter that is ready or delayed. Any other one has a worker or an entry on the due list, which would make it
+    /// available a second time.
+    /// </summary>
+    private AnswerCode RequeueDeadLetter(long id, Rows rows)
+    {
+        const QueuePart Dead = QueuePart.DeadLetters;
+        if (!Has(QueueRow.Ready, Dead, id, rows) && !Has(QueueRow.Delayed, Dead, id, rows)) return AnswerCode.No;
+        TryGetState(Dead, id, rows, out var state);
+        var head = HeadOf(Dead, rows);
+        Detach(ref head, Dead, id, rows);
+        SetHead(Dead, head, rows);
+        Attach(QueuePart.Items, id, state with { Attempts = 0 }, 0, rows);
         return AnswerCode.Done;
     }
 

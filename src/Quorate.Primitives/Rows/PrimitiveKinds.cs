@@ -1,4 +1,5 @@
 using Quorate.Primitives.Groups;
+using Quorate.Primitives.Lists;
 using Quorate.Primitives.Locks;
 using Quorate.Primitives.Maps;
 using Quorate.Primitives.Queues;
@@ -33,6 +34,7 @@ internal static class PrimitiveKinds
             [PrimitiveKind.Countdown] = new Countdown(data),
             [PrimitiveKind.WorkQueue] = work,
             [PrimitiveKind.Queue] = work,
+            [PrimitiveKind.List] = new ListPrimitive(),
             [PrimitiveKind.Barrier] = new BarrierPrimitive(),
             [PrimitiveKind.Topic] = new RecordLog(data, keepsAll: false),
             [PrimitiveKind.Log] = new RecordLog(data, keepsAll: true),

@@ -16,7 +16,7 @@ internal static class RowKeys
     public const int MaxLockKeyBytes = 1 + 1 + PrimitiveRequest.MaxNameBytes + 1 + MaxKeyBytes;
 
     private const byte Internal = 0, Used = 0, Due = 1, Session = 2, Fence = 3, Time = 4, Lock = 5, Reservation = 9, Recovery = 16,
-        Family = 17;
+        Family = 17, ItemId = 24;
 
     /// <summary>Marks the row store as used and is never deleted. Its value is empty, or one byte: the <see cref="RulesLevel"/>.</summary>
     public static ReadOnlySpan<byte> WasUsed => [Internal, Used];
@@ -25,6 +25,9 @@ internal static class RowKeys
 
     /// <summary>Gets the key of the row that holds the epoch of the last recovery. A state that was never recovered has none.</summary>
     public static ReadOnlySpan<byte> RecoveredEpoch => [Internal, Recovery];
+
+    /// <summary>Gets the key of the row that holds the last id of a queue item that exceeded its version (primitives.md §9).</summary>
+    public static ReadOnlySpan<byte> LastItemId => [Internal, ItemId];
 
     /// <summary>Gets the prefix of the rows that hold fence marks.</summary>
     public static ReadOnlySpan<byte> Fences => [Internal, Fence];

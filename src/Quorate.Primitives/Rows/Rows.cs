@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Quorate.Primitives.Maps;
 using Quorate.Primitives.Transactions;
 using Quorate.Wire;
@@ -81,6 +82,21 @@ internal sealed class Rows
 
     internal static RulesLevel LevelIn(RowTable table) =>
         table.Find(RowKeys.WasUsed) is not 0 and var row && table.Value(row) is [var level] ? (RulesLevel)level : RulesLevel.Initial;
+
+    /// <summary>Gets or sets the partition's <see cref="RowKeys.LastItemId"/> in a command. It is 0 if it was never set.</summary>
+    internal long LastItemId
+    {
+        get => ItemIdIn(_pending.Rows) is not 0 and var pending ? pending : ItemIdIn(_applied);
+        set
+        {
+            Span<byte> bytes = stackalloc byte[sizeof(long)];
+            BinaryPrimitives.WriteInt64LittleEndian(bytes, value);
+            _pending.SetValue(RowKeys.LastItemId, bytes, Version);
+        }
+    }
+
+    private static long ItemIdIn(RowTable table) =>
+        table.Find(RowKeys.LastItemId) is not 0 and var row ? BinaryPrimitives.ReadInt64LittleEndian(table.Value(row)) : 0;
 
     public bool TryGet(scoped ReadOnlySpan<byte> key, out Row row)
     {

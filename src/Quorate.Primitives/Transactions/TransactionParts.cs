@@ -88,7 +88,7 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
         if (!isItem && part.Kind is < PrimitiveKind.Map or > PrimitiveKind.Countdown) throw Refusal(part, "it cannot take part");
         if (!RowKeys.IsName(part.Name)) throw Refusal(part, "this is no name");
         rows.SwitchTo(part.Kind, part.Name);
-        if (isItem) ThrowIfSecond(part, rows);
+        if (isItem && rows.Level < RulesLevel.V4) ThrowIfSecond(part, rows);
         _answer.Clear();
         var r = new ByteReader(part.Arguments);
         AnswerCode code;
@@ -113,7 +113,7 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
     public static bool IsItem(in TransactionPart part) =>
         part.Kind == PrimitiveKind.WorkQueue && (QueueOperation)part.Operation == QueueOperation.Add;
 
-    /// <summary>Rejects a second item for the same queue, because an item's id is the transaction's version.</summary>
+    /// <summary>Rejects a second item for the same queue, because the older rules would give it the same id.</summary>
     private static void ThrowIfSecond(in TransactionPart part, Rows rows)
     {
         Span<byte> value = stackalloc byte[QueueKeys.ValueBytes];

@@ -38,6 +38,9 @@ internal enum PrimitiveKind : byte
 
     /// <summary>The catalog of partition groups (<see cref="GroupOperation"/>).</summary>
     Groups = 20,
+
+    /// <summary>Items that are addressed by their index (<see cref="ListOperation"/>).</summary>
+    List = 22,
 }
 
 /// <summary>

@@ -48,6 +48,7 @@ internal static class OperationTable
             Of(() => Command(0, "confirm", Permission.None, CapacityNeed.None), PrimitiveKind.Session);
             Of(WaitQueues, PrimitiveKind.Lock, PrimitiveKind.ReaderWriterLock, PrimitiveKind.Semaphore, PrimitiveKind.Election);
             Of(Leases, PrimitiveKind.Lock);
+            Of(Elections, PrimitiveKind.Election);
             Of(() => Command((byte)WaitQueueOperation.Share, "share", Permission.None, CapacityNeed.None), PrimitiveKind.ReaderWriterLock);
             Of(() => Data(InTransaction), PrimitiveKind.Map, PrimitiveKind.Variable, PrimitiveKind.Counter, PrimitiveKind.IdGenerator,
                 PrimitiveKind.Set, PrimitiveKind.Multimap, PrimitiveKind.Tree);
@@ -56,6 +57,8 @@ internal static class OperationTable
             Of(Records, PrimitiveKind.Topic, PrimitiveKind.Log);
             Of(() => Queues(InTransaction), PrimitiveKind.WorkQueue);
             Of(() => Queues(None), PrimitiveKind.Queue);
+            Of(WorkItems, PrimitiveKind.WorkQueue);
+            Of(Lists, PrimitiveKind.List);
             Of(Barriers, PrimitiveKind.Barrier);
             Of(Transactions, PrimitiveKind.Transaction);
             Of(Custom, PrimitiveKind.Own);
@@ -75,6 +78,13 @@ internal static class OperationTable
             Command((byte)WaitQueueOperation.Leave, "leave", Permission.None, CapacityNeed.None);
             Ask((byte)WaitQueueOperation.Holders, "holders", Permission.ReadOrHold);
             Watch(Permission.ReadOrHold);
+        }
+
+        private void Elections()
+        {
+            Ask((byte)WaitQueueOperation.Candidates, "candidates", Permission.ReadOrHold);
+            Command((byte)WaitQueueOperation.Transfer, "transfer", Permission.Hold, CapacityNeed.None);
+            Command((byte)WaitQueueOperation.Evict, "evict", Permission.Hold, CapacityNeed.None);
         }
 
         private void Leases()
@@ -121,6 +131,27 @@ internal static class OperationTable
             Ask((byte)QueueOperation.Count, "count", Permission.ReadOrWrite, Fenced);
             Ask((byte)QueueOperation.Get, "get", Permission.ReadOrWrite, Fenced);
             Watch(Permission.ReadOrWrite);
+        }
+
+        private void WorkItems()
+        {
+            Command((byte)QueueOperation.AddMany, "addmany", Permission.Write, CapacityNeed.Data, Fenced);
+            Command((byte)QueueOperation.Report, "report", Permission.Write, CapacityNeed.Data, Fenced);
+            Command((byte)QueueOperation.Remove, "remove", Permission.Write, CapacityNeed.None, Fenced);
+            Command((byte)QueueOperation.Requeue, "requeue", Permission.Write, CapacityNeed.Reserve, Fenced);
+            Ask((byte)QueueOperation.List, "list", Permission.Read, Fenced);
+        }
+
+        private void Lists()
+        {
+            Command((byte)ListOperation.Mark, "mark", Permission.ReadOrWrite, CapacityNeed.Reserve, Fenced);
+            Command((byte)ListOperation.Add, "add", Permission.Write, CapacityNeed.Data, Fenced);
+            Command((byte)ListOperation.Insert, "insert", Permission.Write, CapacityNeed.Data, Fenced);
+            Command((byte)ListOperation.Set, "set", Permission.Write, CapacityNeed.Data, Fenced);
+            Command((byte)ListOperation.Remove, "remove", Permission.Write, CapacityNeed.None, Fenced);
+            Command((byte)ListOperation.Clear, "clear", Permission.Write, CapacityNeed.None, Fenced);
+            Ask((byte)ListOperation.Count, "count", Permission.Read, Fenced);
+            Ask((byte)ListOperation.Read, "read", Permission.Read, Fenced);
         }
 
         private void Barriers()

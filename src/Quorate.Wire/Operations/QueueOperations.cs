@@ -53,6 +53,28 @@ internal enum QueueOperation : byte
     /// </summary>
     Put = 11,
 
+    // The following commands are those of work queues from RulesLevel.V4 on.
+
+    /// <summary>
+    /// Adds several items atomically. Int32 count, at most <see cref="QueueLimits.MaxAdded"/>; a Sized value for each. Answer: Done.
+    /// </summary>
+    AddMany = 12,
+
+    /// <summary>
+    /// Records why an attempt failed. Int64 id; Int64 token; Text error of at most <see cref="QueueLimits.MaxErrorBytes"/>. Answer as for
+    /// Complete.
+    /// </summary>
+    Report = 13,
+
+    /// <summary>Removes an item in any state. Byte <see cref="QueuePart"/>; Int64 id. Answer: Done, or No if that part lacks it.</summary>
+    Remove = 14,
+
+    /// <summary>
+    /// Moves a dead letter back to its queue, and resets its attempts. Int64 id. Answer: Done, or No if there is no such dead letter or a
+    /// worker holds it.
+    /// </summary>
+    Requeue = 15,
+
     /// <summary>The lowest code of a read operation.</summary>
     FirstRead = 128,
 
@@ -61,6 +83,59 @@ internal enum QueueOperation : byte
 
     /// <summary>Int64 id. Answer: Done, Sized value; or No: there is no such item.</summary>
     Get = 129,
+
+    /// <summary>
+    /// Lists a page of up to 256 KiB, but at least one item, in the order of the ids. Byte <see cref="QueuePart"/>; Int64 lowest id.
+    /// Answer: Done, Int32 count; each <see cref="ListedItem"/>; Bool whether there are more.
+    /// </summary>
+    List = 130,
+}
+
+/// <summary>The limits of work queues that clients and members share.</summary>
+internal static class QueueLimits
+{
+    /// <summary>The maximum number of items in one <see cref="QueueOperation.AddMany"/>.</summary>
+    public const int MaxAdded = 1_000;
+
+    /// <summary>The maximum size of an item's error in UTF-8.</summary>
+    public const int MaxErrorBytes = 1_024;
+}
+
+/// <summary>The state of a <see cref="ListedItem"/>.</summary>
+internal enum ItemStatus : byte
+{
+    Ready = 0,
+    Delayed = 1,
+    Taken = 2,
+}
+
+/// <summary>An item in the answer to <see cref="QueueOperation.List"/>.</summary>
+internal readonly ref struct ListedItem
+{
+    public long Id { get; init; }
+    public ItemStatus Status { get; init; }
+
+    /// <summary>Gets the number of attempts that have started.</summary>
+    public int Attempts { get; init; }
+
+    /// <summary>Gets the last error in UTF-8. It is empty if none was recorded.</summary>
+    public ReadOnlySpan<byte> Error { get; init; }
+
+    public ReadOnlySpan<byte> Value { get; init; }
+
+    public int Bytes => sizeof(long) + 1 + 3 * sizeof(int) + Error.Length + Value.Length;
+
+    public void Write(ByteWriter into)
+    {
+        into.Int64(Id);
+        into.Byte((byte)Status);
+        into.Int32(Attempts);
+        into.Sized(Error);
+        into.Sized(Value);
+    }
+
+    public static ListedItem Read(scoped ref ByteReader r) =>
+        new() { Id = r.Int64(), Status = (ItemStatus)r.Byte(), Attempts = r.Int32(), Error = r.Sized(), Value = r.Sized() };
 }
 
 /// <summary>The parts of a queue. Each has its own items and waiters.</summary>

@@ -32,6 +32,37 @@ internal enum WaitQueueOperation : byte
 
     /// <summary>Releases a leased lock, from any session. Int64 token. Answer as for Lease.</summary>
     Return = 7,
+
+    /// <summary>
+    /// Lists the candidates of an election: the leader, and then the others in the order in which they will be elected. Answer: Done, Int32
+    /// count; Bool whether it leads and Text name for each.
+    /// </summary>
+    Candidates = 8,
+
+    /// <summary>
+    /// Makes the first candidate with a name the next leader, and marks the leader as <see cref="EntryFlags.Displaced"/>. It requires
+    /// <see cref="RulesLevel.V4"/>. Text name. Answer: Done, or No if there is no such candidate.
+    /// </summary>
+    Transfer = 9,
+
+    /// <summary>
+    /// Removes the first candidate with a name, or marks it as <see cref="EntryFlags.Displaced"/> if it leads. It requires
+    /// <see cref="RulesLevel.V4"/>. Text name. Answer as for Transfer.
+    /// </summary>
+    Evict = 10,
+}
+
+/// <summary>The byte that follows the <see cref="WaiterEntry"/> in the row of an election's leader, unless it is 0.</summary>
+[Flags]
+internal enum EntryFlags : byte
+{
+    None = 0,
+
+    /// <summary>The leader is asked to resign. It leads until it leaves or its session ends (primitives.md §3).</summary>
+    Displaced = 1,
+
+    /// <summary>The leader was elected ahead of its turn, so its position in the queue is 0.</summary>
+    Promoted = 2,
 }
 
 /// <summary>The value of a waiter's row, which its client watches and other clients can read.</summary>
@@ -62,6 +93,14 @@ internal readonly ref struct WaiterEntry
         into.Int64(Number);
         into.Int64(SinceMillis);
         into.Sized(Description);
+    }
+
+    /// <summary>Reads the flags from the value of an entry's row.</summary>
+    public static EntryFlags FlagsOf(ReadOnlySpan<byte> value)
+    {
+        var r = new ByteReader(value);
+        Read(ref r);
+        return (EntryFlags)r.Byte();
     }
 
     public static WaiterEntry Read(scoped ref ByteReader r) => new()

@@ -57,6 +57,28 @@ public class DataCommandTests(ServedMember member) : IClassFixture<ServedMember>
     }
 
     [Fact]
+    public async Task Items_are_listed_and_dead_letters_are_retried_and_removed()
+    {
+        await using var client = QuorateClient.Create(member.Servers);
+        var queue = client.GetWorkQueue<string>("mails", new() { MaxAttempts = 1 });
+        await queue.AddRangeAsync(["ada", "bob"]);
+        string[] ids = await queue.ReadAllAsync().Select(item => $"{item.Id}").ToArrayAsync();
+        foreach (string error in new[] { "line 1\nline 2", "down" })
+        {
+            await using var item = await queue.TakeAsync();
+            await item.ReportErrorAsync(error);
+            await item.RetryAsync(TimeSpan.Zero);
+        }
+        Is($"{ids[0]}\tready\t1\tada\tline 1·line 2\n{ids[1]}\tready\t1\tbob\tdown\n", "queue", "dead", "list", "mails");
+        Is($"{{\"id\":\"{ids[1]}\",\"retried\":true}}\n", "queue", "dead", "retry", "mails", ids[1], "--json");
+        Assert.Equal((3, "", $"quorate: dead letter {ids[1]} of queue mails does not exist\n"),
+            member.Run("queue", "dead", "remove", "mails", ids[1], ids[0]));
+        Assert.Equal(0, await queue.DeadLetters.CountAsync());
+        Is($"{{\"id\":\"{ids[1]}\",\"state\":\"ready\",\"attempts\":0,\"value\":\"bob\",\"error\":\"down\"}}\n",
+            "queue", "list", "mails", "--json");
+    }
+
+    [Fact]
     public void A_counter_counts()
     {
         Is("1\n", "counter", "add", "visits");

@@ -132,7 +132,7 @@ internal sealed class Stage : IEventLog
     });
 
     /// <summary>The row of a waiting entry; a token of -1: there is none.</summary>
-    public void Change(long watch, long token) => Tell(MemberFrame.Change, w =>
+    public void Change(long watch, long token, EntryFlags flags = default) => Tell(MemberFrame.Change, w =>
     {
         w.Int64(watch);
         w.Int64(102);
@@ -140,6 +140,7 @@ internal sealed class Stage : IEventLog
         w.Int64(102);
         var row = new ByteWriter();
         if (token >= 0) new WaiterEntry { Token = token, Permits = 1, Session = Session, Number = 1 }.Write(row);
+        if (flags != default) row.Byte((byte)flags);
         w.Sized(row.Written);
     });
 
@@ -229,7 +230,8 @@ internal sealed record Sent(ClientFrame Kind, byte[] Body)
 }
 
 /// <summary>A place that writes down what it hears.</summary>
-internal sealed class HeardPlace(string name = "build") : Waiter(PrimitiveKind.Lock, System.Text.Encoding.UTF8.GetBytes(name))
+internal sealed class HeardPlace(string name = "build", PrimitiveKind kind = PrimitiveKind.Lock)
+    : Waiter(kind, System.Text.Encoding.UTF8.GetBytes(name))
 {
     public List<string> Heard { get; } = [];
 

@@ -144,7 +144,7 @@ public class TransactionTests(OneMember member) : IClassFixture<OneMember>
         {
             transaction.Set(map, number, "ordered");
             transaction.Add(mails, $"mail {number}");
-            Assert.Throws<InvalidOperationException>(() => transaction.Add(mails, "another"));
+            transaction.Add(mails, "another");
             return fails ? throw new TimeoutException() : Task.FromResult(number);
         });
 
@@ -162,7 +162,7 @@ public class TransactionTests(OneMember member) : IClassFixture<OneMember>
         var kept = new List<int>();
         await foreach (var order in orders.ReadAllAsync()) kept.Add(order.Key);
         Assert.Equal([1, 3, 4], kept);
-        Assert.Equal(3, await mails.CountAsync());
+        Assert.Equal(6, await mails.CountAsync());
         await using var other = member.Connect();
         await Assert.ThrowsAsync<ArgumentException>(() => Order(6, other.GetMap<int, string>("shop:orders")));
     }

@@ -158,17 +158,19 @@ public sealed class TransactionsTests(SharedCluster shared) : SharedClusterTest(
     }
 
     [Theory, MemberData(nameof(Groups))]
-    public async Task A_transaction_adds_at_most_one_item_to_a_work_queue(string group)
+    public async Task A_transaction_adds_1000_items_to_a_work_queue_in_order_and_one_with_4000_adds_none(string group)
     {
         var client = Connect(group);
-        await Assert.ThrowsAsync<InvalidOperationException>(() => Add(Name, Name));
-        await Add(Name, Other);
-        Assert.Equal(1, await client.GetWorkQueue<int>(Name).CountAsync(Stop));
+        var (queue, other) = (client.GetWorkQueue<int>(Name), client.GetWorkQueue<int>(Other));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => Add(4_000));
+        await Add(1_000);
+        Assert.Equal(Enumerable.Range(0, 1_000), await queue.ReadAllAsync(Stop).Select(item => item.Value).ToListAsync(Stop));
+        Assert.Equal(1, await other.CountAsync(Stop));
 
-        Task Add(string first, string second) => WriteAsync(client, transaction =>
+        Task Add(int items) => WriteAsync(client, transaction =>
         {
-            transaction.Add(client.GetWorkQueue<int>(first), 1);
-            transaction.Add(client.GetWorkQueue<int>(second), 2);
+            for (int i = 0; i < items; i++) transaction.Add(queue, i);
+            transaction.Add(other, 0);
         });
     }
 

@@ -1,3 +1,4 @@
+using Quorate.Primitives.Locks;
 using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores;
@@ -25,13 +26,15 @@ public sealed class LineModelTests
     [MemberData(nameof(Kinds))]
     public void A_line_does_what_a_list_does(object kind, bool atApply)
     {
-        long granted = 0, waited = 0, refused = 0;
+        long granted = 0, waited = 0, refused = 0, promoted = 0;
         for (ulong seed = 1; seed <= 25; seed++)
         {
             var run = new Run((PrimitiveKind)kind, atApply, seed);
             run.Go(400);
             (granted, waited, refused) = (granted + run.Granted, waited + run.Waited, refused + run.Refused);
+            promoted += run.Promoted;
         }
+        Assert.Equal(kind is PrimitiveKind.Election, promoted > 100);
         Assert.True(granted > 50 && waited > 200 && refused > 100,
             $"saw too little: {granted} granted at once, {waited} waited, {refused} refused");
     }
@@ -48,7 +51,7 @@ public sealed class LineModelTests
         private long _nextSession = 4, _lastToken;
         private int _capacity = 3;
 
-        public long Granted, Waited, Refused;
+        public long Granted, Waited, Refused, Promoted;
 
         public Run(PrimitiveKind kind, bool atApply, ulong seed)
         {
@@ -75,6 +78,7 @@ public sealed class LineModelTests
                 case var n when n < _joins: Join(); break;
                 case < 65 when _joined.Count > 0: Leave(); break;
                 case < 70 when _joined.Count > 0 && _kind == PrimitiveKind.ReaderWriterLock: Share(); break;
+                case < 70 when _kind == PrimitiveKind.Election: Displace(); break;
                 case < 74: EndSession(); break;
                 case < 84: _partition.RunDue(1 + (int)_prng.Below(3)); break;
                 case < 86: ChangeLeader(); break;
@@ -90,9 +94,9 @@ public sealed class LineModelTests
             if (isSemaphore && _prng.Below(20) == 0) _capacity = 1 + (int)_prng.Below(5);
             int capacity = isSemaphore ? _capacity : 1, permits = isSemaphore ? 1 + (int)_prng.Below(capacity) : 1;
             bool shared = _kind == PrimitiveKind.ReaderWriterLock && _prng.Below(3) > 0;
-            var place = new PlainLine.Place { Session = session, Permits = permits, Shared = shared };
+            var place = new PlainLine.Place { Session = session, Permits = permits, Shared = shared, Name = AnyName() };
             place.Number = _partition.Send(session, _kind, Name, (byte)WaitQueueOperation.Join,
-            w => Ask.Join(w, permits, capacity, shared, waits), answer =>
+            w => Ask.Join(w, permits, capacity, shared, waits, place.Name), answer =>
             {
                 place.Number = answer.Number;
                 long? expected = _line.Join(place, capacity, waits, answer.Zxid);
@@ -119,6 +123,37 @@ public sealed class LineModelTests
             if (!_sessions.Contains(session)) return;
             _partition.Send(session, _kind, Name, (byte)WaitQueueOperation.Share, w => w.Int64(number), answer =>
                 Assert.Equal(_line.Share(session, number, answer.Zxid) ? AnswerCode.Done : AnswerCode.NotHeld, answer.Code));
+        }
+
+        private string AnyName() => _kind == PrimitiveKind.Election ? $"candidate {_prng.Below(5)}" : "a test";
+
+        private void Displace()
+        {
+            string name = AnyName();
+            bool evicts = _prng.Below(3) == 0;
+            var operation = evicts ? WaitQueueOperation.Evict : WaitQueueOperation.Transfer;
+            _partition.Send(_sessions[0], _kind, Name, (byte)operation, w => w.Text(name), answer =>
+            {
+                bool isFound = evicts ? _line.Evict(name) : _line.Transfer(name, answer.Zxid);
+                Assert.Equal(isFound ? AnswerCode.Done : AnswerCode.No, answer.Code);
+            });
+        }
+
+        /// <summary>Compares the candidates, whether the leader is asked to resign, and the floor that its fence relies on.</summary>
+        private void CheckElection()
+        {
+            var r = new ByteReader(_partition.Ask(_kind, Name, (byte)WaitQueueOperation.Candidates));
+            Assert.Equal((AnswerCode.Done, _line.Candidates.Count), ((AnswerCode)r.Byte(), r.Int32()));
+            foreach (var place in _line.Candidates) Assert.Equal((place.Token != 0, place.Name), (r.Bool(), r.Text()));
+            var floor = _partition.Leader.FloorOf(_kind, "orders"u8, _partition.Zxid);
+            var leader = _line.Holders.SingleOrDefault();
+            Assert.Equal(new FenceFloor(leader?.Token ?? _partition.Zxid + 1, IsHeld: leader is not null), floor);
+            if (leader is null) return;
+            byte[] key = new byte[WaitQueueKeys.EntryBytes];
+            WaitQueueKeys.WriteEntry(key, leader.Session, leader.Number);
+            Assert.True(_partition.Leader.Store.TryGetRow(_kind, "orders"u8, key, out var row));
+            Assert.Equal(leader.Displaced, WaiterEntry.FlagsOf(row.Value).HasFlag(EntryFlags.Displaced));
+            if (WaiterEntry.FlagsOf(row.Value).HasFlag(EntryFlags.Promoted)) Promoted++;
         }
 
         private (long Session, long Number) Joined()
@@ -148,6 +183,7 @@ public sealed class LineModelTests
         {
             if (answer.Entry.Transaction is null) _line.End(answer.Entry.Session);
             else if (answer.Entry.Session == 0) _line.Tell(answer.Zxid);
+            if (_kind == PrimitiveKind.Election) CheckElection();
             var r = new ByteReader(_partition.Ask(_kind, Name, (byte)WaitQueueOperation.Holders));
             Assert.Equal(AnswerCode.Done, (AnswerCode)r.Byte());
             var holders = new List<(long, long, long)>();

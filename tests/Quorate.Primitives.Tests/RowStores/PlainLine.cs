@@ -11,17 +11,22 @@ internal sealed class PlainLine(PrimitiveKind kind)
     private readonly List<Place> _places = [];
     private readonly Queue<Place> _untold = new();
     private int _capacity = 1;
+    private Place? _successor;
 
     public sealed class Place
     {
         public long Session, Number, Token;
         public int Permits;
-        public bool Shared, Ended;
+        public bool Shared, Ended, Displaced;
+        public string Name = "";
     }
 
     public IEnumerable<Place> Holders => _places.Where(p => p.Token != 0 && !p.Ended);
 
     public IEnumerable<Place> Waiting => _places.Where(p => p.Token == 0 && !p.Ended);
+
+    /// <summary>The candidates of an election, in the order in which they lead.</summary>
+    public List<Place> Candidates => [.. Holders, .. Waiting.OrderBy(p => p != _successor)];
 
     /// <summary>Somebody could be let in, and nothing is under way that would do it.</summary>
     public bool WaitsForNothing => _untold.Count == 0 && _places.Find(p => p.Token == 0) is { } first && Fits(first);
@@ -53,6 +58,24 @@ internal sealed class PlainLine(PrimitiveKind kind)
         return true;
     }
 
+    public bool Transfer(string name, long zxid)
+    {
+        if (Candidates.Find(p => p.Name == name && !p.Displaced) is not { } place) return false;
+        if (place.Token != 0) return true;
+        _successor = place;
+        foreach (var leader in Holders) leader.Displaced = true;
+        LetIn(zxid);
+        return true;
+    }
+
+    public bool Evict(string name)
+    {
+        if (Candidates.Find(p => p.Name == name) is not { } place) return false;
+        if (place.Token != 0) place.Displaced = true;
+        else _places.Remove(place);
+        return true;
+    }
+
     public void End(long session)
     {
         foreach (var place in _places.Where(p => p.Session == session).OrderBy(p => p.Number))
@@ -70,6 +93,7 @@ internal sealed class PlainLine(PrimitiveKind kind)
 
     private void LetIn(long zxid)
     {
+        if (!IsFull && Waiting.Contains(_successor)) _successor!.Token = zxid;
         while (!IsFull && _places.Find(p => p.Token == 0) is { Ended: false } next)
         {
             if (next.Permits > _capacity) _places.Remove(next);

@@ -14,6 +14,7 @@ public class OperationTableTests
         [typeof(CountdownOperation)] = [Countdown],
         [typeof(RecordOperation)] = [Topic, Log],
         [typeof(QueueOperation)] = [WorkQueue, PrimitiveKind.Queue],
+        [typeof(ListOperation)] = [PrimitiveKind.List],
         [typeof(BarrierOperation)] = [PrimitiveKind.Barrier],
         [typeof(TransactionOperation)] = [Transaction],
         [typeof(CustomOperation)] = [Own],

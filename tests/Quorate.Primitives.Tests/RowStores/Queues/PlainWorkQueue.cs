@@ -16,6 +16,7 @@ internal sealed class PlainWorkQueue
         public int Attempts;
         public QueuePart Part;
         public bool CanBeTaken;
+        public string Error = "";
         public byte[] Value = [];
     }
 
@@ -38,6 +39,7 @@ internal sealed class PlainWorkQueue
     }
 
     private int _capacity;
+    private long _lastId;
 
     public List<Adder> Adders { get; } = [];
     public List<Item> Items { get; } = [];
@@ -48,11 +50,37 @@ internal sealed class PlainWorkQueue
 
     public long CountOf(QueuePart part) => Items.Count(i => i.Part == part);
 
-    public void Add(long zxid, QueuePart part, long delay, byte[] value)
+    public long Add(long zxid, QueuePart part, long delay, byte[] value)
     {
-        var item = new Item { Id = zxid, Part = part, Value = value };
+        var item = new Item { Id = _lastId = Math.Max(zxid, _lastId + 1), Part = part, Value = value };
         Items.Add(item);
         PutIn(item, delay, zxid);
+        return item.Id;
+    }
+
+    public ItemStatus StatusOf(Item item) =>
+        item.CanBeTaken ? ItemStatus.Ready : Holder(item.Id, item.Token) is null ? ItemStatus.Delayed : ItemStatus.Taken;
+
+    public bool Report(long id, long token, string error)
+    {
+        if (Items.Find(i => i.Id == id && i.Token == token) is not { } item) return false;
+        item.Error = error;
+        return true;
+    }
+
+    public bool Remove(QueuePart part, long id, long zxid)
+    {
+        if (Items.RemoveAll(i => i.Id == id && i.Part == part) == 0) return false;
+        LetIn(zxid);
+        return true;
+    }
+
+    public bool Requeue(long id, long zxid)
+    {
+        if (Items.Find(i => i.Id == id && i.Part == QueuePart.DeadLetters && (i.CanBeTaken || i.Until > 0)) is not { } item) return false;
+        (item.Part, item.Attempts) = (QueuePart.Items, 0);
+        PutIn(item, 0, zxid);
+        return true;
     }
 
     /// <summary>True: it did not have to wait.</summary>
@@ -140,8 +168,14 @@ internal sealed class PlainWorkQueue
 
     public void TellEnd(long session, long number, long zxid)
     {
-        if (Takers.Find(t => t.Session == session && t.Number == number) is { HasEnded: true } taker) GoBack(taker, true, zxid);
-        else StopAdding(session, number, zxid);
+        if (Takers.Find(t => t.Session == session && t.Number == number) is not { HasEnded: true } taker)
+        {
+            StopAdding(session, number, zxid);
+            return;
+        }
+        if (taker is { Terms.Part: QueuePart.Items, Item: { } item })
+            Report(item.Id, taker.Token, "The worker's session ended, or it held the item for longer than MaxDuration.");
+        GoBack(taker, true, zxid);
     }
 
     public void TellDelay(long id, long zxid)

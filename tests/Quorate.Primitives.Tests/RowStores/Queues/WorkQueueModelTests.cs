@@ -19,7 +19,7 @@ public sealed class WorkQueueModelTests
         string[] expected =
         [
             "given", "waited", "gave up", "failed", "completed", "refused", "late", "retried", "extended", "expired", "delayed", "dead",
-            "let in",
+            "let in", "added many", "reported", "removed", "requeued",
         ];
         Assert.All(expected, what => Assert.True(seen.GetValueOrDefault(what) > 10, $"{what}: {seen.GetValueOrDefault(what)} times"));
     }
@@ -54,8 +54,11 @@ public sealed class WorkQueueModelTests
 
         private void Step()
         {
-            switch (_prng.Below(100))
+            switch (_prng.Below(108))
             {
+                case >= 106: AddMany(); break;
+                case >= 104 when _given.Count > 0: Report(); break;
+                case >= 100 when _queue.Items.Count > 0: RemoveOrRequeue(); break;
                 case var n when n < _adds: Add(); break;
                 case < 30: Put(); break;
                 case < 45: Take(); break;
@@ -112,9 +115,68 @@ public sealed class WorkQueueModelTests
                 w.Sized(value);
             }, answer =>
             {
-                Assert.Equal((AnswerCode.Done, answer.Zxid), (answer.Code, answer.Fields.Int64()));
-                _queue.Add(answer.Zxid, part, delay, value);
+                Assert.Equal(AnswerCode.Done, answer.Code);
+                Assert.Equal(_queue.Add(answer.Zxid, part, delay, value), answer.Fields.Int64());
             });
+        }
+
+        private void AddMany()
+        {
+            byte[][] values = [.. Enumerable.Range(0, (int)_prng.Below(5)).Select(i => new byte[] { (byte)i })];
+            Send(AnySession(), QueueOperation.AddMany, w =>
+            {
+                w.Int32(values.Length);
+                foreach (byte[] value in values) w.Sized(value);
+            }, answer =>
+            {
+                foreach (byte[] value in values) _queue.Add(answer.Zxid, QueuePart.Items, 0, value);
+                Expect(true, answer, "added many");
+            });
+        }
+
+        private void Report()
+        {
+            var (id, token) = _given[^(1 + (int)_prng.Below(Math.Min(_given.Count, 3)))];
+            string error = $"error {_prng.Below(100)}";
+            Send(AnySession(), QueueOperation.Report, w =>
+            {
+                Name(w, id, token);
+                w.Text(error);
+            }, answer => Expect(_queue.Report(id, token, error), answer, "reported"));
+        }
+
+        private void RemoveOrRequeue()
+        {
+            long id = _queue.Items[(int)_prng.Below(_queue.Items.Count)].Id;
+            var part = AnyPart();
+            if (_prng.Below(3) > 0)
+            {
+                Send(AnySession(), QueueOperation.Requeue, w => w.Int64(id), a => Expect(_queue.Requeue(id, a.Zxid), a, "requeued"));
+                return;
+            }
+            Send(AnySession(), QueueOperation.Remove, w =>
+            {
+                w.Byte((byte)part);
+                w.Int64(id);
+            }, answer => Expect(_queue.Remove(part, id, answer.Zxid), answer, "removed"));
+        }
+
+        private void CheckListing(QueuePart part)
+        {
+            var r = new ByteReader(_partition.Ask(PrimitiveKind.WorkQueue, "mails", (byte)QueueOperation.List, w =>
+            {
+                default(FenceMark).Write(w);
+                w.Byte((byte)part);
+                w.Int64(0);
+            }));
+            Assert.Equal((AnswerCode.Done, _queue.CountOf(part)), ((AnswerCode)r.Byte(), r.Int32()));
+            foreach (var item in _queue.Items.Where(i => i.Part == part))
+            {
+                var listed = ListedItem.Read(ref r);
+                Assert.Equal((item.Id, _queue.StatusOf(item), item.Attempts, item.Error),
+                    (listed.Id, listed.Status, listed.Attempts, System.Text.Encoding.UTF8.GetString(listed.Error)));
+                Assert.True(listed.Value.SequenceEqual(item.Value));
+            }
         }
 
         private void Put()
@@ -324,6 +386,7 @@ public sealed class WorkQueueModelTests
                     w.Byte((byte)part);
                 }));
                 Assert.Equal((AnswerCode.Done, _queue.CountOf(part)), ((AnswerCode)r.Byte(), r.Int64()));
+                if (answer.Zxid % 8 == 0) CheckListing(part);
             }
             foreach (var taker in _queue.Takers.Where(t => !t.HasEnded))
             {

@@ -77,6 +77,37 @@ public sealed class WorkQueueTests
         }
     }
 
+    [Theory]
+    [InlineData(QueueLimits.MaxAdded, QueueLimits.MaxAdded)]
+    [InlineData(QueueLimits.MaxAdded + 1, 0)]
+    public void The_largest_batch_is_added_even_if_a_worker_waits_for_each_item(int items, int added)
+    {
+        for (int i = 0; i < items; i++) Take(2);
+        Send(1, QueueOperation.AddMany, w =>
+        {
+            w.Int32(items);
+            for (int i = 0; i < items; i++) w.Sized(new byte[500]);
+        });
+        _partition.Settle();
+        Assert.Equal(added, Count());
+        const string Ready = "WorkQueue mails 05";
+        Assert.DoesNotContain(_partition.Watched.Keys, key => key.StartsWith(Ready, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData(QueueLimits.MaxErrorBytes, false)]
+    [InlineData(QueueLimits.MaxErrorBytes + 1, true)]
+    public void The_size_of_an_error_is_limited(int bytes, bool isRefused)
+    {
+        Send(1, QueueOperation.Report, w =>
+        {
+            w.Bytes(new byte[16]);
+            w.Sized(new byte[bytes]);
+        });
+        _partition.Settle();
+        Assert.Equal(isRefused ? AnswerCode.Invalid : AnswerCode.No, _answers[0].Code);
+    }
+
     [Fact]
     public void Many_items_are_removed_some_at_a_time()
     {
@@ -99,12 +130,12 @@ public sealed class WorkQueueTests
     [Fact]
     public void Requests_that_nobody_meant_are_refused_and_leave_nothing()
     {
-        int[] lengths = [0, 22, 9, 0, 0, 1, 14, 17, 25, 17, 2, 0]; // of each operation's arguments
+        int[] lengths = [0, 22, 9, 0, 0, 1, 14, 17, 25, 17, 2, 0, 9, 21, 10, 9]; // of each operation's arguments
         var prng = new Prng(3);
         int refused = 0, done = 0;
         for (int i = 0; i < 20_000; i++)
         {
-            byte operation = (byte)prng.Below(12);
+            byte operation = (byte)prng.Below(lengths.Length);
             byte[] arguments = new byte[prng.Below(2) == 0 ? lengths[operation] : prng.Below(60)];
             for (int at = 0; at < arguments.Length; at++) arguments[at] = (byte)prng.Below(prng.Below(4) > 0 ? 3 : 256);
             if (arguments.Length > 0 && prng.Below(4) > 0) arguments[0] = 0; // no fence

@@ -1,0 +1,88 @@
+using System.CommandLine;
+using System.Globalization;
+using Quorate.Http.Data;
+
+namespace Quorate.Cli.Data;
+
+/// <summary>Implements <c>quorate queue</c>, which inspects work queues and manages their dead letters.</summary>
+internal static class QueueCommand
+{
+    private const string Columns = "Each line contains the id, state, number of attempts, value and last error, separated by tabs.";
+
+    public static Command Create() => new("queue", "Inspect a work queue, and retry or remove its dead letters.")
+    {
+        List($"List the items of a work queue without taking them. {Columns}", static queue => queue),
+        new Command("dead", "List, retry and remove the items that have failed too often.")
+        {
+            List($"List the dead letters of a work queue. {Columns}", static queue => queue.DeadLetters),
+            Change("retry", "Move dead letters back to their queue, and reset their attempts.", "retried",
+                "does not exist, or a worker has taken it", static (queue, id, cancelled) => queue.RetryDeadLetterAsync(id, cancelled)),
+            Change("remove", "Remove dead letters.", "removed",
+                "does not exist", static (queue, id, cancelled) => queue.DeadLetters.RemoveAsync(id, cancelled)),
+        },
+    };
+
+    private static Argument<string> Name() => new("NAME") { Description = "Name of the work queue" };
+
+    private static Command List(string description, Func<QuorateWorkQueue<byte[]>, QuorateWorkQueue<byte[]>> partOf)
+    {
+        var name = Name();
+        var command = new Command("list", description) { name };
+        var options = new ClientCommandOptions(command, hasGroup: true);
+        options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
+        {
+            var queue = options.GroupOf(parsed, client).GetWorkQueue<byte[]>(parsed.GetValue(name)!);
+            await foreach (var item in partOf(queue).ReadAllAsync(cancelled)) Print(item, options.IsJson(parsed));
+            return 0;
+        });
+        return command;
+    }
+
+    private static void Print(WorkItemInfo<byte[]> item, bool isJson)
+    {
+        string state = item.State.ToString().ToLowerInvariant();
+        if (!isJson)
+        {
+            Console.WriteLine(string.Create(CultureInfo.InvariantCulture,
+                $"{item.Id}\t{state}\t{item.Attempts}\t{DataOutput.FormatValue(item.Value)}\t{DataOutput.Sanitize(item.LastError ?? "")}"));
+            return;
+        }
+        DataOutput.WriteLine(json =>
+        {
+            json.WriteString("id", EntryJson.VersionOf(item.Id));
+            json.WriteString("state", state);
+            json.WriteNumber("attempts", item.Attempts);
+            JsonText.WriteValue(json, item.Value);
+            if (item.LastError is { } error) json.WriteString("error", error);
+        });
+    }
+
+    /// <param name="field">The name of the JSON field that says whether the change was made.</param>
+    /// <param name="failure">The reason why the change was not made.</param>
+    private static Command Change(string verb, string description, string field, string failure,
+        Func<QuorateWorkQueue<byte[]>, long, CancellationToken, Task<bool>> run)
+    {
+        var name = Name();
+        var ids = new Argument<long[]>("ID") { Description = "Ids of the dead letters", Arity = ArgumentArity.OneOrMore };
+        var command = new Command(verb, $"{description} Exits with 3 if one of them {failure}.") { name, ids };
+        var options = new ClientCommandOptions(command, hasGroup: true);
+        options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
+        {
+            var queue = options.GroupOf(parsed, client).GetWorkQueue<byte[]>(parsed.GetValue(name)!);
+            int code = 0;
+            foreach (long id in parsed.GetValue(ids)!)
+            {
+                bool isDone = await run(queue, id, cancelled);
+                if (!isDone) code = Program.Fail($"dead letter {id} of queue {queue.Name} {failure}", ClientCommandOptions.NotFound);
+                if (!options.IsJson(parsed)) continue;
+                DataOutput.WriteLine(json =>
+                {
+                    json.WriteString("id", EntryJson.VersionOf(id));
+                    json.WriteBoolean(field, isDone);
+                });
+            }
+            return code;
+        });
+        return command;
+    }
+}

@@ -1,0 +1,126 @@
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Queues;
+
+/// <summary>Reads and writes the rows of a queue's items and counters.</summary>
+internal static class QueueItems
+{
+    /// <summary>Stores a new item's value, and returns its id: the current version, unless that may be in use (primitives.md §9).</summary>
+    public static long Create(ReadOnlySpan<byte> value, Rows rows)
+    {
+        long id = rows.Version;
+        Span<byte> key = stackalloc byte[QueueKeys.ValueBytes];
+        QueueKeys.WriteValue(key, id);
+        if (rows.Level >= RulesLevel.V4 && rows.LastItemId is var last && (last >= id || rows.TryGet(key, out _)))
+        {
+            rows.LastItemId = id = Math.Max(last, id) + 1;
+            QueueKeys.WriteValue(key, id);
+        }
+        rows.Put(key, value);
+        return id;
+    }
+
+    public static void MarkReady(ref QueueHead head, QueuePart part, long id, Rows rows)
+    {
+        Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
+        QueueKeys.Write(key, QueueRow.Ready, part, id);
+        rows.Put(key, default);
+        head.FirstReady = head.Ready++ == 0 ? id : Math.Min(head.FirstReady, id);
+    }
+
+    public static void SetError(long id, ReadOnlySpan<byte> error, Rows rows)
+    {
+        Span<byte> key = stackalloc byte[QueueKeys.ValueBytes];
+        QueueKeys.WriteError(key, id);
+        rows.Put(key, error);
+    }
+
+    /// <summary>Checks whether an item has a row of this kind in a part.</summary>
+    public static bool Has(QueueRow kind, QueuePart part, long id, Rows rows)
+    {
+        Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
+        QueueKeys.Write(key, kind, part, id);
+        return rows.TryGet(key, out _);
+    }
+
+    /// <summary>Removes an item in any state.</summary>
+    public static void Remove(ref QueueHead head, QueuePart part, long id, Rows rows)
+    {
+        Detach(ref head, part, id, rows);
+        Span<byte> key = stackalloc byte[QueueKeys.ValueBytes];
+        QueueKeys.WriteValue(key, id);
+        rows.Delete(key);
+        QueueKeys.WriteError(key, id);
+        if (rows.Level >= RulesLevel.V4 && rows.TryGet(key, out _)) rows.Delete(key);
+    }
+
+    /// <summary>Removes an item from its part, and keeps its value and its error.</summary>
+    public static void Detach(ref QueueHead head, QueuePart part, long id, Rows rows)
+    {
+        Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
+        QueueKeys.Write(key, QueueRow.Ready, part, id);
+        if (rows.TryGet(key, out _))
+        {
+            rows.Delete(key);
+            head.Ready--;
+        }
+        QueueKeys.Write(key, QueueRow.Delayed, part, id);
+        rows.Delete(key);
+        QueueKeys.Write(key, QueueRow.State, part, id);
+        rows.Delete(key);
+        head.Items--;
+    }
+
+    /// <summary>Finds an item, unless it was reassigned after this token was issued.</summary>
+    public static bool TryFind(long id, long token, Rows rows, out QueuePart part, out ItemState state)
+    {
+        part = QueuePart.Items;
+        if (!TryGetState(part, id, rows, out state) && !TryGetState(part = QueuePart.DeadLetters, id, rows, out state)) return false;
+        bool isIts = token > 0 && state.Token == token;
+        Mutants.Swap(Mutant.QueueCompletedByAnybody, ref isIts, true);
+        return isIts;
+    }
+
+    /// <summary>Finds the row and key of the consumer that holds the item with this token.</summary>
+    public static bool TryFindTaker(long id, long token, Span<byte> key, Rows rows, out Row row)
+    {
+        row = default;
+        if (!TryFind(id, token, rows, out _, out var state)) return false;
+        QueueKeys.WriteTaker(key, state.Session, state.Number);
+        return rows.TryGet(key, out row);
+    }
+
+    public static bool TryGetState(QueuePart part, long id, Rows rows, out ItemState state)
+    {
+        Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
+        QueueKeys.Write(key, QueueRow.State, part, id);
+        bool isThere = rows.TryGet(key, out var row);
+        state = isThere ? ItemState.Read(row.Value) : default;
+        return isThere;
+    }
+
+    public static void SetState(QueuePart part, long id, in ItemState state, Rows rows)
+    {
+        Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes], value = stackalloc byte[ItemState.Bytes];
+        QueueKeys.Write(key, QueueRow.State, part, id);
+        state.Write(value);
+        rows.SetValue(key, value);
+    }
+
+    public static QueueHead HeadOf(QueuePart part, Rows rows)
+    {
+        Span<byte> key = stackalloc byte[QueueKeys.HeadBytes];
+        QueueKeys.WriteHead(key, part);
+        return rows.TryGet(key, out var row) ? QueueHead.Read(row.Value) : default;
+    }
+
+    public static void SetHead(QueuePart part, in QueueHead head, Rows rows)
+    {
+        if (head == HeadOf(part, rows)) return;
+        Span<byte> key = stackalloc byte[QueueKeys.HeadBytes], value = stackalloc byte[QueueHead.Bytes];
+        QueueKeys.WriteHead(key, part);
+        head.Write(value);
+        if (head.IsEmpty) rows.Delete(key);
+        else rows.SetValue(key, value);
+    }
+}
