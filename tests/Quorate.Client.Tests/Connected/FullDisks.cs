@@ -27,6 +27,9 @@ internal sealed class FullDisks : IAsyncDisposable
 
     public bool AreFull { get; set; } = true;
 
+    /// <summary>Gets the code of the commands that are refused.</summary>
+    public byte Operation { get; init; } = (byte)WaitQueueOperation.Join;
+
     public int Refusals => Volatile.Read(ref _refusals);
 
     public async ValueTask DisposeAsync()
@@ -84,7 +87,7 @@ internal sealed class FullDisks : IAsyncDisposable
     {
         if ((ClientFrame)frame[0] != ClientFrame.Command) return null;
         var sent = new Core.Sent(ClientFrame.Command, frame[1..]);
-        if (sent.Operation != WaitQueueOperation.Join) return null;
+        if ((byte)sent.Operation != Operation) return null;
         Interlocked.Increment(ref _refusals);
         var w = new ByteWriter();
         int start = TypedFrames.Begin(w, (byte)MemberFrame.Refused);

@@ -31,4 +31,19 @@ public class FullDisksTests(OneMember member) : IClassFixture<OneMember>
         await stopping.CancelAsync();
         await Assert.ThrowsAnyAsync<OperationCanceledException>(() => working);
     }
+
+    [Fact]
+    public async Task An_attempt_fails_even_if_its_error_cannot_be_recorded()
+    {
+        await using var disks = new FullDisks(member.Address) { Operation = (byte)Wire.QueueOperation.Report };
+        await using var client = QuorateClient.Create(disks.Address);
+        var queue = client.GetWorkQueue<int>("unrecorded", new() { MaxAttempts = 1 });
+        await queue.AddAsync(7);
+        using var stopping = new CancellationTokenSource();
+        var working = queue.RunAsync(1, (_, _) => throw new TimeoutException(), stopping.Token);
+        await using var dead = await queue.DeadLetters.TakeAsync().WaitAsync(s_long);
+        Assert.Equal((1, null), (disks.Refusals, (await queue.DeadLetters.ReadAllAsync().SingleAsync()).LastError));
+        await stopping.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => working);
+    }
 }

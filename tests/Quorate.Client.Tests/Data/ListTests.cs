@@ -76,8 +76,13 @@ public sealed class ListTests(OneMember member) : IClassFixture<OneMember>
         var options = new QuorateClientOptions { ConnectionString = member.Address, Serializer = serializer };
         await using var reader = QuorateClient.Create(options);
         var reading = reader.GetList<int>(list.Name).GetAllAsync();
-        if (length is null) await Assert.ThrowsAsync<QuorateException>(() => reading);
-        else Assert.Equal(await list.GetRangeAsync(0, length.Value), await reading);
+        if (length is null)
+        {
+            await Assert.ThrowsAsync<QuorateException>(() => reading);
+            return;
+        }
+        var read = await reading;
+        Assert.Equal(await list.GetRangeAsync(0, length.Value), read);
     }
 
     private sealed class InterruptingSerializer(Func<Task> interrupt) : QuorateSerializer

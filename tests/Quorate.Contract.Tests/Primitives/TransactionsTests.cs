@@ -158,13 +158,13 @@ public sealed class TransactionsTests(SharedCluster shared) : SharedClusterTest(
     }
 
     [Theory, MemberData(nameof(Groups))]
-    public async Task A_transaction_adds_1000_items_to_a_work_queue_in_order_and_one_with_4000_adds_none(string group)
+    public async Task A_transaction_adds_3000_items_to_a_work_queue_in_order_and_one_with_3200_adds_none(string group)
     {
         var client = Connect(group);
         var (queue, other) = (client.GetWorkQueue<int>(Name), client.GetWorkQueue<int>(Other));
-        await Assert.ThrowsAsync<InvalidOperationException>(() => Add(4_000));
-        await Add(1_000);
-        Assert.Equal(Enumerable.Range(0, 1_000), await queue.ReadAllAsync(Stop).Select(item => item.Value).ToListAsync(Stop));
+        await Assert.ThrowsAsync<InvalidOperationException>(() => Add(3_200));
+        await Add(3_000);
+        Assert.Equal(Enumerable.Range(0, 3_000), await queue.ReadAllAsync(Stop).Select(item => item.Value).ToListAsync(Stop));
         Assert.Equal(1, await other.CountAsync(Stop));
 
         Task Add(int items) => WriteAsync(client, transaction =>

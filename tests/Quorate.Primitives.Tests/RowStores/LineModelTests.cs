@@ -39,6 +39,24 @@ public sealed class LineModelTests
             $"saw too little: {granted} granted at once, {waited} waited, {refused} refused");
     }
 
+    [Fact]
+    public void About_50000_candidates_can_be_listed_and_searched()
+    {
+        var partition = new Partition();
+        Assert.Equal((AnswerCode.Done, AnswerCode.No), Add(49_990));
+        Assert.Equal((AnswerCode.Invalid, AnswerCode.Invalid), Add(11));
+
+        (AnswerCode Listing, AnswerCode Search) Add(int candidates)
+        {
+            var search = AnswerCode.Done;
+            for (int i = 0; i < candidates; i++)
+                partition.Send(1, PrimitiveKind.Election, Name, (byte)WaitQueueOperation.Join, w => Ask.Join(w));
+            partition.Send(1, PrimitiveKind.Election, Name, (byte)WaitQueueOperation.Evict, w => w.Text("none"), a => search = a.Code);
+            partition.Settle();
+            return ((AnswerCode)partition.Ask(PrimitiveKind.Election, Name, (byte)WaitQueueOperation.Candidates)[0], search);
+        }
+    }
+
     private sealed class Run
     {
         private readonly PrimitiveKind _kind;

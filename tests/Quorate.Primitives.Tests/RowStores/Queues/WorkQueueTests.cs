@@ -94,6 +94,24 @@ public sealed class WorkQueueTests
         Assert.DoesNotContain(_partition.Watched.Keys, key => key.StartsWith(Ready, StringComparison.Ordinal));
     }
 
+    [Fact]
+    public void A_transaction_adds_1500_items_even_if_a_worker_waits_for_each()
+    {
+        const int Items = 1_500;
+        for (int i = 0; i < Items; i++) Take(2);
+        _partition.Send(1, PrimitiveKind.Transaction, "mails", (byte)TransactionOperation.Run, w =>
+        {
+            var part = new TransactionPart
+            {
+                Kind = PrimitiveKind.WorkQueue, Name = "mails"u8, Operation = (byte)QueueOperation.Add, Arguments = new byte[1 + 1 + 8 + 4],
+            };
+            w.Int32(Items);
+            for (int i = 0; i < Items; i++) part.Write(w);
+        });
+        _partition.Settle();
+        Assert.Equal(Items, Count());
+    }
+
     [Theory]
     [InlineData(QueueLimits.MaxErrorBytes, false)]
     [InlineData(QueueLimits.MaxErrorBytes + 1, true)]
