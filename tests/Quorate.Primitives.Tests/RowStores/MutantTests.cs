@@ -58,7 +58,7 @@ public class MutantTests
         [Mutant.QueueTakerPassesWhoWaits] = () => new WorkQueueModelTests().A_work_queue_does_what_two_lists_do(false),
         [Mutant.QueueWaiterUnfenced] = () => new FencedWaiterTests().A_waiting_take_of_an_earlier_holder_gets_no_item(false),
         [Mutant.QueueGivingUpCounts] = () => new WorkQueueModelTests().A_work_queue_does_what_two_lists_do(false),
-        [Mutant.QueueRetriesInStep] = () => new WorkQueueModelTests().A_work_queue_does_what_two_lists_do(false),
+        [Mutant.QueueRetriesInStep] = () => new RetryDelayTests().The_delay_doubles_with_each_failure_up_to_a_day(),
         [Mutant.QueueCompletedByAnybody] = () => new WorkQueueModelTests().A_work_queue_does_what_two_lists_do(false),
         [Mutant.CatalogueNumberTwice] = () => new CatalogueTests().A_stuck_offer_is_replaced_under_new_numbers_and_the_old_ones_are_gone(),
         [Mutant.CatalogueListedEarly] = () => new CatalogueTests().A_group_is_wanted_then_offered_and_serves_when_all_members_are_ready(),
