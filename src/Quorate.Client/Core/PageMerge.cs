@@ -26,6 +26,9 @@ internal sealed class PageMerge
         foreach (var cursor in _cursors) RequestPage(cursor);
     }
 
+    /// <summary>Gets the size of the pages that are held: at most the budget plus one row, if a key fits in a partition's share.</summary>
+    public long HeldBytes => _cursors.Sum(static cursor => (long)cursor.Bytes);
+
     /// <summary>Gets the pages to read next. The listing is complete if there are none after <see cref="TryNext"/> has failed.</summary>
     public (int Partition, PageRequest Page)[] TakeRequests()
     {
@@ -53,7 +56,7 @@ internal sealed class PageMerge
         if (mustWait || !_byKey.TryDequeue(out var cursor, out _)) return false;
         if (!cursor.HasRow)
         {
-            cursor.Rest = cursor.Rest.StartingAt(cursor.Key);
+            (cursor.Rest, cursor.AwaitsRow) = (cursor.Rest.StartingAt(cursor.Key), true);
             Request(cursor, new PageRequest(cursor.Rest, _withValues, MaxRows: 1));
             return false;
         }
@@ -84,10 +87,14 @@ internal sealed class PageMerge
         private int _left;
 
         public int Partition => partition;
+        public int Bytes => _page.Length;
         public int Rows { get; set; } = PageRequest.FirstRows;
 
         /// <summary>Gets or sets the range that has not been received yet.</summary>
         public required KeyRange Rest { get; set; }
+
+        /// <summary>Gets or sets whether the requested page is for the row of <see cref="Key"/>, and has no byte limit.</summary>
+        public bool AwaitsRow { get; set; }
 
         public bool HasRow { get; private set; }
         public bool HasMore { get; private set; }
@@ -107,6 +114,14 @@ internal sealed class PageMerge
                 r.Sized();
             }
             HasMore = r.Bool();
+            bool isSuccessor = AwaitsRow && _left > 0 && !last.SequenceEqual(Key);
+            AwaitsRow = false;
+            if (isSuccessor)
+            {
+                // The awaited row was deleted. Its successor may not be the next to be returned, so only the key is kept.
+                (_page, _key, HasMore) = (last.ToArray(), .., true);
+                return r.Ok;
+            }
             if (_left > 0) Rest = Rest.After(last);
             else if (HasMore) _key = RangeOf(ref r, 0);
             if (r.Failed) return false;
