@@ -169,7 +169,7 @@ enum Mutant
 
     // Groups partitioned by key (keys.md)
     OlderClientRoutesByName, ForeignKeyAccepted, EmptiedPartitionTrustsOldToken, MergeSkipsMissingPage, FollowShowsPartOfVersion,
-    FollowCompleteAfterOnePartition,
+    FollowCompleteAfterOnePartition, KnownGroupLookedUpAgain,
 
     // Who is there (src/Quorate.Protocols/Gossip/README.md, by its rules)
     SwimStartForgotten, SwimRefutesAtSame, SwimRefutesByOne, SwimOldWordRevives, SwimAnswersForOthers, SwimUnsentForgiven,

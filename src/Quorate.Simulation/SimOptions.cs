@@ -47,6 +47,9 @@ public enum WorldKind
 
     /// <summary>Members that publish to each other over broadcast trees.</summary>
     Tree,
+
+    /// <summary><see cref="Served"/>, plus clients of groups that are partitioned by key.</summary>
+    Keys,
 }
 
 /// <summary>The options of a run. Together with the seed, they determine it completely.</summary>
@@ -108,6 +111,9 @@ internal sealed record SimOutcome(ulong Seed, ulong Hash, string? Broken, string
 
     /// <summary>Statistics on queues and related primitives, or null if the run had no such clients.</summary>
     public Typed.Queues.WorkStats? Work { get; init; }
+
+    /// <summary>Gets statistics on groups that are partitioned by key, or null if the run had none.</summary>
+    public Keyed.KeyStats? Keys { get; init; }
 
     /// <summary>Gets the drawn limits that were reached.</summary>
     public SmallLimits.LimitKinds Reached { get; init; }

@@ -25,6 +25,7 @@ internal static class SimRun
         {
             WorldKind.Cas => RunCas(seed, options),
             WorldKind.Served or WorldKind.Typed or WorldKind.Queues or WorldKind.Groups or WorldKind.Rumours => RunServed(seed, options),
+            WorldKind.Keys => RunServed(seed, options),
             WorldKind.Pbft => RunPbft(seed, options),
             WorldKind.Swim => RunSwim(seed, options),
             WorldKind.Commit => RunCommit(seed, options),
@@ -91,7 +92,8 @@ internal static class SimRun
         return Watch(seed, world.Run, world.Schedule, world.Trace, world.Faults, options.Timeline) with
         {
             Operations = world.Operations,
-            Undecided = world.Data.Stats.Undecided,
+            Undecided = world.KeyedGroups?.Stats.Undecided ?? world.Data.Stats.Undecided,
+            Keys = world.KeyedGroups?.Stats,
             Reached = world.Limits?.Reached ?? default,
             Locks = world.IsTyped ? world.Stats : null,
             Work = options.World == WorldKind.Queues ? world.Work.Stats : null,

@@ -27,7 +27,9 @@ internal sealed class GroupResolver(SessionChannel channel, QueryTracker queries
             call.Call.OnUnavailable("");
             return;
         }
-        if (route.Group is { } known && !call.MustWait(known))
+        var known = route.Group;
+        Mutants.Swap(Mutant.KnownGroupLookedUpAgain, ref known, null);
+        if (known is not null && !call.MustWait(known))
         {
             call.OnFound(known);
             return;

@@ -38,6 +38,7 @@ internal sealed class SimWorlds
             (_, "typed") => _ => WorldKind.Typed,
             (_, "queues") => _ => WorldKind.Queues,
             (_, "groups") => _ => WorldKind.Groups,
+            (_, "keys") => _ => WorldKind.Keys,
             (_, "rumours") => _ => WorldKind.Rumours,
             (_, "tree") => _ => WorldKind.Tree,
             (_, "calm") => _ => WorldKind.Calm,
@@ -54,7 +55,7 @@ internal sealed class SimWorlds
             "raft", "multi-paxos", "zab", "totem", "caspaxos", "pbft", "primary-backup", "2pc", "3pc", "3pc-cut", "swim", "gossip",
         ];
 
-    public static string[] Names { get; } = ["core", "calm", "busy", "served", "typed", "queues", "groups", "rumours", "tree"];
+    public static string[] Names { get; } = ["core", "calm", "busy", "served", "typed", "queues", "groups", "keys", "rumours", "tree"];
 
     public SimOptions Of(ulong seed, SimOptions options) => options with { World = _kindOf(seed), Protocol = _core };
 

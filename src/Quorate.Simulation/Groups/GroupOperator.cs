@@ -20,7 +20,7 @@ internal sealed class GroupOperator : SingleCoreClient
     public string Refusal { get; private set; } = "";
 
     public void Create(string group, string protocol, int partitions, int replicas = 0, string storage = GroupRow.Disk,
-        bool isAsynchronous = false) =>
+        bool isAsynchronous = false, bool isByKey = false) =>
         Submit(GroupOperation.Create, w =>
         {
             w.Text(group);
@@ -29,6 +29,7 @@ internal sealed class GroupOperator : SingleCoreClient
             w.Int32(replicas);
             w.Text(storage);
             w.Bool(isAsynchronous);
+            GroupRow.WriteOptions(w, [], isByKey);
         });
 
     public void Delete(string group) => Submit(GroupOperation.Delete, w => w.Text(group));

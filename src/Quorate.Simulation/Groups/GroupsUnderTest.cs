@@ -14,7 +14,7 @@ namespace Quorate.Simulation.Groups;
 /// of all four protocols under load from <see cref="BusyUsers"/>, while groups are created and deleted. One seed in three also has a group,
 /// in memory or at level mapped, that restarts empty when its members lose it.
 /// </summary>
-internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember> members, ulong seed)
+internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember> members, ulong seed) : IGroupSetup
 {
     /// <summary>The name of the group that the typed clients use.</summary>
     public const string Checked = "checked";
@@ -92,14 +92,6 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
 
     /// <summary>The number of operations of the bank users and the busy users.</summary>
     public long Operations => (_bank?.Operations ?? 0) + (_busy?.Operations ?? 0);
-
-    /// <summary>
-    /// Whether the root still logs the passage of time. It does so while it keeps the outcome of a transaction whose client never received
-    /// it, which takes ten minutes.
-    /// </summary>
-    public bool KeepsTime =>
-        members.Any(
-            static m => m is { Alive: true } && ((Primitives.PartitionStateMachine)m.Member.Sessions.Machine).Store.HasExpiringRows);
 
     /// <summary>Creates the groups and runs until they serve.</summary>
     public void Form(Func<SimClock> newClock)
@@ -220,7 +212,9 @@ internal sealed class GroupsUnderTest(ServedWorld world, IReadOnlyList<SimMember
         Await(promise, LeaveMicros, () => users.Grants >= grants + 3);
     }
 
-    public string Describe() => _busy?.Status + _churn?.Status +
+    public string Describe() => _busy?.Status + _churn?.Status + Describe(members);
+
+    public static string Describe(IReadOnlyList<SimMember> members) =>
         string.Join("; ", members.Where(static m => m is { Alive: true, Member.Groups: not null }).Select(static m =>
         $"n{m.Number} holds {string.Join(", ", m.Member.Groups!.All.Select(Describe))}; catalog " +
         string.Join(", ", m.Member.Groups.Catalog.Groups.Select(Describe))));

@@ -36,6 +36,8 @@ internal static class MutantDetector
                     Seeds(bug, method, mutant, Options with { World = WorldKind.Queues, FaultMicros = 6_000_000 }, seenFirst, stopped),
                 DetectionTool.Groups =>
                     Seeds(bug, method, mutant, Options with { World = WorldKind.Groups, FaultMicros = 6_000_000 }, seenFirst, stopped),
+                DetectionTool.Keys =>
+                    Seeds(bug, method, mutant, Options with { World = WorldKind.Keys, FaultMicros = 6_000_000 }, seenFirst, stopped),
                 DetectionTool.Cas => Seeds(bug, method, mutant, Options with { World = WorldKind.Cas, FaultMicros = 2_000_000 }, seenFirst, stopped),
                 DetectionTool.Pbft => Seeds(bug, method, mutant, Options with { World = WorldKind.Pbft }, seenFirst, stopped),
                 DetectionTool.Backup => Seeds(bug, method, mutant, Options with { Protocol = "primary-backup" }, seenFirst, stopped),

@@ -10,6 +10,7 @@ internal enum DetectionTool
     Typed,
     Queues,
     Groups,
+    Keys,
     Cas,
     Pbft,
 
@@ -48,6 +49,7 @@ internal sealed record DetectionMethod(DetectionTool Tool, string Name, int Boun
         DetectionTool.Typed => $"typed, {Bound} seeds{(Name.Length > 0 ? " of " + Name : "")}",
         DetectionTool.Queues => $"queues, {Bound} seeds",
         DetectionTool.Groups => $"groups, {Bound} seeds",
+        DetectionTool.Keys => $"keys, {Bound} seeds",
         DetectionTool.Cas => $"registers, {Bound} seeds",
         DetectionTool.Pbft => $"liars, {Bound} seeds",
         DetectionTool.Swim => $"swim, {Bound} seeds",

@@ -44,6 +44,7 @@ internal static class PlantedBugCatalog
             "typed" => new DetectionMethod(DetectionTool.Typed, words.Length > 3 ? words[3] : "", Number(1), Number(2)),
             "queues" => new DetectionMethod(DetectionTool.Queues, "", Number(1), Number(2)),
             "groups" => new DetectionMethod(DetectionTool.Groups, "", Number(1), Number(2)),
+            "keys" => new DetectionMethod(DetectionTool.Keys, "", Number(1), Number(2)),
             "cas" => new DetectionMethod(DetectionTool.Cas, "", Number(1), Number(2)),
             "gossip" => new DetectionMethod(DetectionTool.Convergent, "", Number(1), Number(2)),
             "tree" => new DetectionMethod(DetectionTool.Tree, "", Number(1), Number(2)),

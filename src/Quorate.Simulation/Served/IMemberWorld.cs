@@ -64,8 +64,8 @@ internal interface IMemberWorld
     /// <summary>Called when a member has applied a position in a group partition. Tests inject partition failures here.</summary>
     void OnApplied(SimMember member, int partition, long index) { }
 
-    /// <summary>Called when a member has changed a row in the row store.</summary>
-    void OnRow(in RowChange change) { }
+    /// <summary>Called when a member has changed a row in the row store of a partition.</summary>
+    void OnRow(int partition, in RowChange change) { }
 
     /// <summary>Called after every turn of a member.</summary>
     void OnTurn(SimMember member);

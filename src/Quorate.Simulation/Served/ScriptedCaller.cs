@@ -76,6 +76,17 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
 
     public static Step All(IReadOnlyList<CallResult> results) => () => results.All(static result => result.IsOver());
 
+    /// <summary>Combines scripts into one that runs them concurrently.</summary>
+    public static IEnumerable<Step> Together(params IEnumerable<Step>[] scripts)
+    {
+        var running = scripts.Select(static script => script.GetEnumerator()).Where(static script => script.MoveNext()).ToList();
+        while (running.Count > 0)
+        {
+            yield return () => running.Exists(static script => script.Current());
+            running.RemoveAll(static script => script.Current() && !script.MoveNext());
+        }
+    }
+
     public CallResult Do(int partition, PrimitiveKind kind, byte[] primitive, byte operation, Action<ByteWriter> arguments)
     {
         var result = new CallResult();
@@ -87,10 +98,18 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
         Do(partition, PrimitiveKind.Transaction, TransactionLog.Key.ToArray(), (byte)operation, arguments);
 
     /// <summary>Sends a linearizable read of a map, without a fence.</summary>
-    public CallResult Read(int partition, byte[] map, DataOperation operation, Action<ByteWriter> arguments)
+    public CallResult Read(int partition, byte[] map, DataOperation operation, Action<ByteWriter> arguments) =>
+        Ask(partition, PrimitiveKind.Map, map, (byte)operation, w =>
+        {
+            default(FenceMark).Write(w);
+            arguments(w);
+        });
+
+    /// <summary>Sends a linearizable read of any primitive.</summary>
+    public CallResult Ask(int partition, PrimitiveKind kind, byte[] primitive, byte operation, Action<ByteWriter> arguments)
     {
         var result = new CallResult();
-        CoreOf(partition).Queries.Submit(new ScriptedRead(map, operation, arguments, result) { WaitsIndefinitely = true });
+        CoreOf(partition).Queries.Submit(new ScriptedRead(kind, primitive, operation, arguments, result) { WaitsIndefinitely = true });
         return result;
     }
 
@@ -166,14 +185,10 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
         protected internal override void OnOutcomeUnknown(string reason) => result.End(null);
     }
 
-    private sealed class ScriptedRead(byte[] map, DataOperation operation, Action<ByteWriter> arguments, CallResult result)
-        : Query(PrimitiveKind.Map, map, (byte)operation)
+    private sealed class ScriptedRead(PrimitiveKind kind, byte[] name, byte operation, Action<ByteWriter> arguments, CallResult result)
+        : Query(kind, name, operation)
     {
-        protected internal override void Write(ByteWriter into)
-        {
-            default(FenceMark).Write(into);
-            arguments(into);
-        }
+        protected internal override void Write(ByteWriter into) => arguments(into);
 
         protected internal override void OnReply(AnswerCode code, ref ByteReader rest) => result.End(code, rest.Bytes(rest.Remaining));
 

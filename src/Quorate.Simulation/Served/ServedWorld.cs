@@ -5,6 +5,7 @@ using Quorate.Runtime.Memory;
 using Quorate.Simulation.Checkers;
 using Quorate.Simulation.Faults;
 using Quorate.Simulation.Groups;
+using Quorate.Simulation.Keyed;
 using Quorate.Simulation.Network;
 using Quorate.Simulation.SmallLimits;
 using Quorate.Simulation.Time;
@@ -31,7 +32,7 @@ internal sealed class ServedWorld : IMemberWorld
     private readonly List<Operation> _history = [];
     private readonly int[] _finalVersions = new int[ServedPlan.Registers];
     private Prng _prng, _seeds;
-    private readonly GroupsUnderTest? _groups;
+    private readonly IGroupSetup? _groups;
     private readonly FalsePresenceInjector? _falsePresence;
     private LimitUser? _limitUser;
     private Crowd? _crowd;
@@ -56,6 +57,7 @@ internal sealed class ServedWorld : IMemberWorld
         Plan.Choose(options.Protocol, seed);
         if (IsTyped) Plan.BeTyped(seed);
         if (options.World == WorldKind.Groups) _groups = new GroupsUnderTest(this, _members, seed);
+        if (options.World == WorldKind.Keys) _groups = KeyedGroups = new KeyedGroups(this, _members, seed);
         if (options.World == WorldKind.Rumours) _falsePresence = new FalsePresenceInjector(_members, seed);
         if (options.Protocol != "pbft") return;
         Keys = new ServedKeys(seed, Schedule);
@@ -77,7 +79,7 @@ internal sealed class ServedWorld : IMemberWorld
     public WorldKind Kind => _options.World;
 
     /// <summary>Whether some clients run the core of Quorate.Client.</summary>
-    public bool IsTyped => HasLocks || _options.World == WorldKind.Queues;
+    public bool IsTyped => HasLocks || _options.World is WorldKind.Queues or WorldKind.Keys;
 
     /// <summary>Whether the typed clients use locks, maps and counters.</summary>
     private bool HasLocks => _options.World is WorldKind.Typed or WorldKind.Groups or WorldKind.Rumours;
@@ -86,6 +88,9 @@ internal sealed class ServedWorld : IMemberWorld
     public bool WatchesPeers => _falsePresence is not null;
 
     public MessageChecker Messages { get; } = new();
+
+    /// <summary>Gets the groups that are partitioned by key, or <see langword="null"/> in other kinds of simulation.</summary>
+    public KeyedGroups? KeyedGroups { get; }
 
     public int Partition => _groups?.Partition ?? 0;
 
@@ -190,8 +195,10 @@ internal sealed class ServedWorld : IMemberWorld
         WaitQueues.Applied(index, Schedule.NowMicros, SimWaitQueueRows.Of(member, ServedPlan.LockNames, busy), busy);
     }
 
-    public void OnRow(in RowChange change)
+    public void OnRow(int partition, in RowChange change)
     {
+        KeyedGroups?.Rows?.Applied(partition, change);
+        if (partition != Partition) return;
         if (_options.World == WorldKind.Queues) Work.Applied(change);
         if (!HasLocks || _groups is { Partition: 0 }) return;
         if (change.Kind == Wire.PrimitiveKind.ReaderWriterLock) Shared.Applied(change);
@@ -250,7 +257,13 @@ internal sealed class ServedWorld : IMemberWorld
         var (clock, seed) = (NewClock(), NextSeed()); // also drawn for omitted clients, so that the others are unaffected
         if (number > 1 && _options.Script?.Has(number) == false) return;
         _options.Record?.Client(number);
-        if (IsTyped && number % 4 != 1) // every fourth client, starting with the first, uses the ZooKeeper protocol
+        bool isTyped = IsTyped && number % 4 != 1; // every fourth client, starting with the first, uses the ZooKeeper protocol
+        if (isTyped && KeyedGroups is { } groups)
+        {
+            _clients.Add(new KeyedClient(this, groups, number, clock, seed));
+            return;
+        }
+        if (isTyped)
         {
             var typed = new TypedClient(this, number, clock, seed);
             _clients.Add(typed);
@@ -319,12 +332,18 @@ internal sealed class ServedWorld : IMemberWorld
         var before = _members.ConvertAll(Ends);
         Schedule.RunFor(1_000_000);
         for (int i = 0; i < _members.Count; i++)
-            if (Ends(_members[i]) != before[i] && _groups is not { KeepsTime: true })
+            if (Ends(_members[i]) != before[i] && !KeepsTime)
                 throw new BreachException("IdleIsQuiet",
                 $"n{i + 1}: {before[i]} became {Ends(_members[i])} in an idle second; {DescribeMembers()}");
         foreach (var member in _members)
             if (member.Alive && member.Member.Sessions.SessionCount > 0) throw new BreachException("SessionsEnd", $"n{member.Number} still knows {member.Member.Sessions.SessionCount} sessions");
     }
+
+    /// <summary>
+    /// Whether the root still logs the passage of time. It does so while it keeps the outcome of a transaction across partitions whose
+    /// client never received it, which takes ten minutes.
+    /// </summary>
+    private bool KeepsTime => _groups is not null && _members.Exists(static m => m is { Alive: true, Machine.Store.HasExpiringRows: true });
 
     /// <summary>Returns the additional time by which PBFT may delay the expiry of a session.</summary>
     private long MayBeHeldBack() => _members.Max(static m => m is { Alive: true, Member.Host: not null } ? m.Member.Status.MayBeHeldBack : 0);

@@ -151,7 +151,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     {
         public void Changed(in RowChange change)
         {
-            if (world.Partition == partition) world.OnRow(change);
+            world.OnRow(partition, change);
             watcher.Changed(change);
         }
     }

@@ -40,7 +40,7 @@ internal sealed class DrawnLimits
         Frames = new SessionOptions { StreamFrameBytes = 64 << (int)prng.Below(5), KeepAlivesPerFrame = 1 + (int)prng.Below(2) };
 
         // The data of all other clients must fit, and the partitions of groups have many more of them.
-        long min = (world == WorldKind.Groups ? 1024 : 256) * Kibibyte;
+        long min = (world is WorldKind.Groups or WorldKind.Keys ? 1024 : 256) * Kibibyte;
         for (int i = 0; i < _budgets.Length; i++) _budgets[i] = prng.Between(min, min * 3 / 2);
     }
 

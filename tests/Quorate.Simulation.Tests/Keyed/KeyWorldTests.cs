@@ -1,0 +1,37 @@
+using Quorate.Simulation.Keyed;
+using Xunit.Abstractions;
+
+namespace Quorate.Simulation.Tests.Keyed;
+
+/// <summary>The invariants of keys.md §2 under all faults. The protocol, the final outage and the limits change with the seed.</summary>
+[Trait("Tier", "Slow")]
+public class KeyWorldTests(ITestOutputHelper output)
+{
+    private static readonly SimOptions s_options = new() { World = WorldKind.Keys, FaultMicros = 6_000_000 };
+
+    [Fact]
+    public void The_same_seed_is_the_same_world() =>
+        Assert.Equal(SimRun.Run(2, s_options), SimRun.Run(2, s_options with { Line = _ => { } }));
+
+    [Fact]
+    public void Every_invariant_holds_in_a_group_partitioned_by_key()
+    {
+        List<KeyStats> seen = [];
+        SeedRange.Run(3, usual: 5, full: 300, seed =>
+        {
+            var outcome = SimRun.Run(seed, s_options);
+            if (outcome.Broken is not null)
+                throw new BreachException(outcome.Broken, $"./quorate sim --world keys --seed {seed} --fault-seconds 6\n{outcome.Detail}");
+            output.WriteLine($"seed {seed}: {outcome.Keys}");
+            seen.Add(outcome.Keys!);
+        });
+        Func<KeyStats, long>[] checks =
+        [
+            static s => s.Writes, static s => s.Transactions, static s => s.Listings, static s => s.LargeRows, static s => s.FollowStates,
+            static s => s.FollowMoves, static s => s.MisroutesRefused, static s => s.OlderClientsRefused, static s => s.StaleTokensRefused,
+            static s => s.RefusedAfterLoss, static s => s.ServedAlone,
+        ];
+        Assert.All(checks, count => Assert.True(seen.Sum(count) > 0, $"a check never ran: {string.Join('\n', seen)}"));
+        Assert.Equal(0, seen.Sum(static s => s.Undecided));
+    }
+}
