@@ -44,6 +44,7 @@ internal static class Examples
         "quorate gossip watch" => ["quorate gossip watch rooms --group presence"],
         "quorate user remove" => ["quorate user remove billing --file users"],
         "quorate bench groups" => ["quorate bench groups"],
+        "quorate bench scale" => ["quorate bench scale", "quorate bench scale --only sets,list --entries 100000 --json"],
         "quorate bench partition" => ["quorate bench partition --seconds 10"],
         "quorate gossip count" => ["quorate gossip count visits 5 --group presence"],
         "quorate groups set" => ["quorate groups set orders --replicas 5", "quorate groups set orders --replicas default"],

@@ -102,5 +102,15 @@ public partial class DevTests
         Assert.InRange(median, 1, 10_000);
     }
 
+    [Fact]
+    public void A_listing_over_partitions_is_compared_with_one_partition()
+    {
+        using var scale = Command.Start("bench", "scale", "--only", "list", "--entries", "500", "--rounds", "1", "--json");
+        Assert.Equal(0, scale.WaitForEnd(90));
+        var figures = JsonSerializer.Deserialize<Dictionary<string, double>>(scale.Out)!;
+        Assert.Equal(["list_ratio", "list_ms_1", "list_ms_16"], figures.Keys);
+        Assert.Equal(figures["list_ms_16"] / figures["list_ms_1"], figures["list_ratio"], 0.01 + (figures["list_ratio"] / 100));
+    }
+
     private static string Text(int number) => number.ToString(CultureInfo.InvariantCulture);
 }

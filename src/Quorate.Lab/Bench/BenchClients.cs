@@ -4,8 +4,5 @@ namespace Quorate.Lab.Bench;
 internal sealed class BenchClients(int count, Func<int, string> connectionOf)
     : List<QuorateClient>(Enumerable.Range(0, count).Select(i => QuorateClient.Create(connectionOf(i)))), IAsyncDisposable
 {
-    public async ValueTask DisposeAsync()
-    {
-        foreach (var client in this) await client.DisposeAsync();
-    }
+    public async ValueTask DisposeAsync() => await Task.WhenAll(this.Select(static client => client.DisposeAsync().AsTask()));
 }

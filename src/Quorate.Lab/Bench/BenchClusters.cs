@@ -73,9 +73,14 @@ internal sealed class LocalBenchCluster : IBenchCluster
 
     /// <summary>Starts the smallest cluster that tolerates one fault. Each setting is NAME=VALUE.</summary>
     public LocalBenchCluster(string protocol, params string[] settings)
+        : this(GroupProtocol.Find(protocol, new AgreementOptions())!.MinMembersForOneFault, null, protocol, settings)
     {
-        int count = GroupProtocol.Find(protocol, new AgreementOptions())!.MinMembersForOneFault;
-        var (zookeeper, peer, http) = LocalCluster.FreePorts(count);
+    }
+
+    /// <summary>Starts a number of members. They use three ports each, from <paramref name="firstPort"/> on or else free ones.</summary>
+    public LocalBenchCluster(int count, int? firstPort, string protocol, params string[] settings)
+    {
+        var (zookeeper, peer, http) = firstPort is { } at ? (at, at + count, at + (2 * count)) : LocalCluster.FreePorts(count);
         _cluster = new LocalCluster(count, Directory.CreateTempSubdirectory("quorate-failover-").FullName, zookeeper, peer, http,
             ["protocol=" + protocol, .. settings]);
         _cluster.CreateKeys();
@@ -88,17 +93,22 @@ internal sealed class LocalBenchCluster : IBenchCluster
     public QuorateClient Connect() => QuorateClient.Create(string.Join(',', Servers));
 
     /// <summary>Returns each member's value of a metric. Members publish metrics ten times per second.</summary>
-    public async Task<double[]> MetricAsync(string name, CancellationToken cancelled)
+    public async Task<double[]> MetricAsync(string name, CancellationToken cancelled) =>
+        [.. (await SeriesAsync(name, cancelled)).Select(static series => series[0].Value)];
+
+    /// <summary>Returns each member's series of a metric, with their labels as text.</summary>
+    public async Task<List<(string Labels, double Value)[]>> SeriesAsync(string name, CancellationToken cancelled)
     {
         using var client = new HttpClient();
-        var values = new List<double>();
+        var members = new List<(string, double)[]>();
         foreach (var place in Enumerable.Range(0, _cluster.Count).Select(_cluster.Http))
         {
             string text = await client.GetStringAsync(new Uri($"http://{place}/metrics"), cancelled);
-            string line = text.Split('\n').First(l => l.StartsWith(name + "{", StringComparison.Ordinal));
-            values.Add(double.Parse(line[(line.LastIndexOf(' ') + 1)..], CultureInfo.InvariantCulture));
+            members.Add([.. text.Split('\n').Where(line => line.StartsWith(name + "{", StringComparison.Ordinal)).Select(line =>
+                (line[name.Length..line.LastIndexOf(' ')],
+                    double.Parse(line[(line.LastIndexOf(' ') + 1)..], CultureInfo.InvariantCulture)))]);
         }
-        return [.. values];
+        return members;
     }
 
     /// <summary>Returns the CPU seconds that each member has used.</summary>
@@ -107,6 +117,9 @@ internal sealed class LocalBenchCluster : IBenchCluster
         process.Refresh();
         return process.TotalProcessorTime.TotalSeconds;
     })];
+
+    /// <summary>Returns the most CPU seconds that a member has used since a call of <see cref="ProcessorSeconds"/>.</summary>
+    public double BusiestSince(double[] before) => ProcessorSeconds().Zip(before, static (now, then) => now - then).Max();
 
     public int PidOf(int index) => _members[index].Id;
 
