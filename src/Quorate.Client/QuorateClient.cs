@@ -192,6 +192,12 @@ public abstract class QuorateGroup
     /// <param name="name">The name of the counter.</param>
     public virtual QuorateCounter GetCounter(string name) => throw new NotSupportedException();
 
+    /// <summary>Gets a map of 64-bit counters. It supports the same key types as <see cref="GetMap"/>.</summary>
+    /// <typeparam name="TKey">The key type.</typeparam>
+    /// <param name="name">The name of the counter map.</param>
+    /// <exception cref="NotSupportedException"><typeparamref name="TKey"/> is not a supported key type.</exception>
+    public virtual QuorateCounterMap<TKey> GetCounterMap<TKey>(string name) where TKey : notnull => throw new NotSupportedException();
+
     /// <summary>Gets a generator of unique 64-bit ids.</summary>
     /// <param name="name">The name of the generator.</param>
     public virtual QuorateIdGenerator GetIdGenerator(string name) => throw new NotSupportedException();

@@ -55,7 +55,8 @@ public sealed class RefusalTextsTests
 
     [Theory]
     [InlineData("5 permits never fit into 3", "Cannot acquire 5 permits, because the semaphore has only 3.")]
-    [InlineData("Log \"audit\": it cannot take part", "Log \"audit\": This kind of primitive cannot be used in a transaction.")]
+    [InlineData("Log \"audit\": it cannot take part",
+        "Log \"audit\": This kind of primitive cannot be used in a transaction, or the members must be upgraded first.")]
     [InlineData("partition 4 is not given to member 2: there is a primary, which has everything",
         "Cannot promote member 2 in partition 4: The partition has a primary, which holds all committed data.")]
     public void Names_and_numbers_are_kept(string reason, string expected) => Assert.Equal(expected, RefusalTexts.Reword(reason));

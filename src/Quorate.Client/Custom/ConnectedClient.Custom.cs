@@ -24,6 +24,8 @@ internal sealed partial class ConnectedClient
 
     public override QuorateCounter GetCounter(string name) => DefaultGroup.GetCounter(name);
 
+    public override QuorateCounterMap<TKey> GetCounterMap<TKey>(string name) => DefaultGroup.GetCounterMap<TKey>(name);
+
     public override QuorateIdGenerator GetIdGenerator(string name) => DefaultGroup.GetIdGenerator(name);
 
     public override QuorateWorkQueue<T> GetWorkQueue<T>(string name, WorkQueueOptions? options = null) =>

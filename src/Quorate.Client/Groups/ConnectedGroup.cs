@@ -75,6 +75,9 @@ internal sealed partial class ConnectedGroup : QuorateGroup
 
     public override QuorateCounter GetCounter(string name) => new ConnectedCounter(RowsOf(PrimitiveKind.Counter, name));
 
+    public override QuorateCounterMap<TKey> GetCounterMap<TKey>(string name) =>
+        new ConnectedCounterMap<TKey>(RowsOf(PrimitiveKind.CounterMap, name));
+
     /// <summary>Returns one generator per name, because ids from two generators with separate blocks would not increase together.</summary>
     public override QuorateIdGenerator GetIdGenerator(string name) =>
         _generators.GetOrAdd(ValidateName(name), static (key, group) => new(group.RowsOf(PrimitiveKind.IdGenerator, key)), this);

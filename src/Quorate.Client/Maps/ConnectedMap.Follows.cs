@@ -7,14 +7,21 @@ namespace Quorate.Client;
 /// <summary>Watches and follows a map or a range of it.</summary>
 internal sealed partial class ConnectedMap<TKey, TValue>
 {
-    public override async IAsyncEnumerable<MapChange<TKey, TValue>> WatchAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public override IAsyncEnumerable<MapChange<TKey, TValue>> WatchAsync(CancellationToken cancellationToken = default) =>
+        WatchAsync(withPrevious: false, cancellationToken);
+
+    public override IAsyncEnumerable<MapChange<TKey, TValue>> WatchWithPreviousAsync(CancellationToken cancellationToken = default) =>
+        WatchAsync(withPrevious: true, cancellationToken);
+
+    private async IAsyncEnumerable<MapChange<TKey, TValue>> WatchAsync(
+        bool withPrevious, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         using var follow = await rows.FollowAsync(range, cancellationToken).ConfigureAwait(false);
         var changes = new List<MapChange<TKey, TValue>>();
+        var reported = withPrevious ? new ReportedRows() : null;
         while (true)
         {
-            ReadChanges(await follow.TakeAsync(cancellationToken).ConfigureAwait(false), changes);
+            ReadChanges(await follow.TakeAsync(cancellationToken).ConfigureAwait(false), changes, reported);
             foreach (var change in changes) yield return change;
             changes.Clear();
         }
@@ -48,7 +55,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>
     }
 
     /// <summary>Decodes changes. Returns true if the last one completes a version.</summary>
-    private bool ReadChanges(ByteWriter events, List<MapChange<TKey, TValue>> changes)
+    private bool ReadChanges(ByteWriter events, List<MapChange<TKey, TValue>> changes, ReportedRows? reported = null)
     {
         bool isWhole = false;
         for (var r = new ByteReader(events.Written); !r.AtEnd;)
@@ -57,9 +64,9 @@ internal sealed partial class ConnectedMap<TKey, TValue>
             isWhole = one.Kind == RowEventKind.Complete;
             if (isWhole) continue;
             if (!TryReadKey(one.Key, out var key)) continue;
-            var entry = one.Kind == RowEventKind.Present
-                ? new Entry<TKey, TValue>(key, default!, one.Version) { Decoded = ValueOf(key, one.Value) } : null;
-            changes.Add(new MapChange<TKey, TValue>(key, entry, one.IsExisting));
+            var entry = one.Kind == RowEventKind.Present ? DecodeEntry(key, one.Version, one.Value) : null;
+            var previous = reported?.Exchange(one) is { } before ? DecodeEntry(key, before.Version, before.Value) : null;
+            changes.Add(new MapChange<TKey, TValue>(key, entry, one.IsExisting) { Previous = previous });
         }
         return isWhole;
     }

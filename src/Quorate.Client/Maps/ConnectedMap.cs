@@ -35,15 +35,24 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
 
     // ---- One entry
 
-    public override async Task<Entry<TKey, TValue>?> GetAsync(TKey key, CancellationToken cancellationToken = default)
+    public override Task<Entry<TKey, TValue>?> GetAsync(TKey key, CancellationToken cancellationToken = default) =>
+        GetAsync(key, mayBeUnreadable: false, cancellationToken);
+
+    public override async Task<bool> ContainsKeyAsync(TKey key, CancellationToken cancellationToken = default) =>
+        FindKey(key) is { } bytes && await rows.ContainsRowAsync(bytes, cancellationToken).ConfigureAwait(false);
+
+    /// <summary>Reads first, so that finding an entry costs no write, and works while the members refuse new data.</summary>
+    public override async Task<Entry<TKey, TValue>> GetOrAddAsync(
+        TKey key, Func<TKey, TValue> valueFactory, CancellationToken cancellationToken = default)
     {
-        var call = rows.Begin();
-        if (!WriteKey(call, key)) return null;
-        call.Get(call.Bytes.Written);
-        bool exists = await rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false);
-        var entry = exists ? EntryOf(call, key) : null;
+        ArgumentNullException.ThrowIfNull(valueFactory);
+        if (await GetAsync(key, cancellationToken).ConfigureAwait(false) is { } found) return found;
+        var value = valueFactory(key);
+        var call = Begin(key, value, DataCondition.IsAbsent, 0, 0);
+        if (await rows.ChangeAsync(call, "add", cancellationToken).ConfigureAwait(false)) return new(key, value, call.EndWithVersion());
+        var existing = ReadCurrentEntry(call, key) ?? throw rows.Unreadable();
         call.Recycle();
-        return entry;
+        return existing;
     }
 
     public override Task<long> SetAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
@@ -106,6 +115,16 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
 
     // ---- Many entries
 
+    public override Task<IReadOnlyList<Entry<TKey, TValue>?>> GetManyAsync(
+        IEnumerable<TKey> keys, CancellationToken cancellationToken = default) =>
+        MapBatches.ReadAsync(keys, key => GetAsync(key, mayBeUnreadable: true, cancellationToken));
+
+    public override Task SetManyAsync(IEnumerable<KeyValuePair<TKey, TValue>> entries, CancellationToken cancellationToken = default) =>
+        MapBatches.SetAsync(this, entries, cancellationToken);
+
+    public override Task RemoveManyAsync(IEnumerable<TKey> keys, CancellationToken cancellationToken = default) =>
+        MapBatches.RemoveAsync(this, keys, cancellationToken);
+
     public override IAsyncEnumerable<Entry<TKey, TValue>> ReadAllAsync(CancellationToken cancellationToken = default) =>
         ReadDecodedAsync(cancellationToken).ReadableFirst();
 
@@ -119,6 +138,17 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     public override Task DeleteAsync(CancellationToken cancellationToken = default) =>
         range.IsEmpty ? rows.RemoveAsync(KeyRange.None.First, KeyRange.None.End, "delete", cancellationToken)
             : rows.RemoveAsync(range.First, range.End, "delete", cancellationToken);
+
+    private async Task<Entry<TKey, TValue>?> GetAsync(TKey key, bool mayBeUnreadable, CancellationToken cancellationToken)
+    {
+        var call = rows.Begin();
+        if (!WriteKey(call, key)) return null;
+        call.Get(call.Bytes.Written);
+        bool exists = await rows.RunAsync(call, DataOperation.Get, "get", cancellationToken).ConfigureAwait(false);
+        var entry = exists ? EntryOf(call, key, mayBeUnreadable) : null;
+        call.Recycle();
+        return entry;
+    }
 
     private async Task<long> SetAsync(TKey key, TValue value, long ttl, CancellationToken cancellationToken)
     {
@@ -188,13 +218,18 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     /// <summary>Encodes a key, or returns null if it is outside this view's range.</summary>
     public byte[]? FindKey(TKey key) => keys.BytesOf(key) is var bytes && range.Contains(bytes) ? bytes : null;
 
-    private Entry<TKey, TValue> EntryOf(DataCall call, TKey key)
+    private Entry<TKey, TValue> EntryOf(DataCall call, TKey key, bool mayBeUnreadable)
     {
         var r = new ByteReader(call.Bytes.Written);
         long version = r.Int64();
         var value = r.Sized();
-        return r.Ok ? new(key, ValueOf(key, value).Value, version) : throw rows.Unreadable();
+        if (r.Failed) throw rows.Unreadable();
+        return mayBeUnreadable ? DecodeEntry(key, version, value) : new(key, ValueOf(key, value).Value, version);
     }
+
+    /// <summary>Decodes an entry. If its value cannot be read, the error is thrown when the value is used.</summary>
+    private Entry<TKey, TValue> DecodeEntry(TKey key, long version, ReadOnlySpan<byte> value) =>
+        new(key, default!, version) { Decoded = ValueOf(key, value) };
 
     /// <summary>Decodes the current entry from a failed conditional write. Returns null if there is none.</summary>
     private Entry<TKey, TValue>? ReadCurrentEntry(DataCall call, TKey key)
@@ -213,8 +248,7 @@ internal sealed partial class ConnectedMap<TKey, TValue>(PartitionClient client,
     private Decoded<Entry<TKey, TValue>> ReadEntry(ReadOnlySpan<byte> key, long version, ReadOnlySpan<byte> value)
     {
         var read = rows.ReadKey(keys, key);
-        return read.TryGet(out var known) ? new(new Entry<TKey, TValue>(known, default!, version) { Decoded = ValueOf(known, value) })
-            : Decoded<Entry<TKey, TValue>>.Failed(read.Error!);
+        return read.TryGet(out var known) ? new(DecodeEntry(known, version, value)) : Decoded<Entry<TKey, TValue>>.Failed(read.Error!);
     }
 }
 

@@ -8,9 +8,12 @@ namespace Quorate.Client;
 internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMultimap<TKey, TValue> where TKey : notnull
 {
     private readonly KeyFormat<TKey> _keys = KeyFormats.Of<TKey>();
-    private readonly ItemFormat<TValue> _values = new(rows);
 
     public override string Name => rows.Name;
+
+    public DataRows Rows => rows;
+
+    public ItemFormat<TValue> Values { get; } = new(rows);
 
     public override QuorateMultimap<TKey, TValue> FencedBy(Fence fence) => new ConnectedMultimap<TKey, TValue>(rows.FencedBy(fence));
 
@@ -26,7 +29,7 @@ internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMu
         var ofKey = rows.ForKey(range.First);
         var call = ofKey.Begin();
         call.Bytes.Bytes(range.First);
-        _values.Write(value, call.Bytes);
+        Values.Write(value, call.Bytes);
         call.Change(new DataChange { Action = DataAction.Set, Condition = DataCondition.IsAbsent, Key = call.Bytes.Written });
         bool done = await ofKey.ChangeAsync(call, "add", cancellationToken).ConfigureAwait(false);
         call.Recycle();
@@ -35,9 +38,8 @@ internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMu
 
     public override async Task<bool> RemoveAsync(TKey key, TValue value, CancellationToken cancellationToken = default)
     {
-        var range = RangeOf(key);
-        byte[] pair = [.. range.First, .. _values.BytesOf(value)];
-        return await _values.RemoveAsync(rows.ForKey(range.First), range, pair, cancellationToken).ConfigureAwait(false);
+        var (ofKey, range, pair) = Locate(key, value);
+        return await Values.RemoveAsync(ofKey, range, pair, cancellationToken).ConfigureAwait(false);
     }
 
     public override async Task<bool> RemoveAllAsync(TKey key, CancellationToken cancellationToken = default)
@@ -53,13 +55,57 @@ internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMu
         int length = range.First.Length;
         var values = new List<Decoded<TValue>>();
         var read = RowPages.ReadAsync(
-            rows.ForKey(range.First), range, withValues: false, "get", (whole, _, _) => _values.Read(whole[length..]), cancellationToken);
+            rows.ForKey(range.First), range, withValues: false, "get", (whole, _, _) => Values.Read(whole[length..]), cancellationToken);
         await foreach (var value in read.ConfigureAwait(false)) values.Add(value);
         return DecodedList<TValue>.Of(values);
     }
 
+    public override async Task<bool> ContainsAsync(TKey key, TValue value, CancellationToken cancellationToken = default)
+    {
+        var (ofKey, _, pair) = Locate(key, value);
+        return await ofKey.ContainsRowAsync(pair, cancellationToken).ConfigureAwait(false);
+    }
+
+    public override async Task<bool> ContainsKeyAsync(TKey key, CancellationToken cancellationToken = default)
+    {
+        var range = RangeOf(key);
+        var found = new List<long>();
+        await RowPages.ReadPageAsync(rows.ForKey(range.First), range, withValues: false, max: 1, "contains_key",
+            static (_, version, _) => version, found, cancellationToken).ConfigureAwait(false);
+        return found.Count > 0;
+    }
+
+    public override Task<long> CountAsync(CancellationToken cancellationToken = default) =>
+        RowPages.CountAsync(rows, KeyRange.All, "count", cancellationToken);
+
+    public override async Task<long> CountAsync(TKey key, CancellationToken cancellationToken = default)
+    {
+        var range = RangeOf(key);
+        return await RowPages.CountAsync(rows.ForKey(range.First), range, "count", cancellationToken).ConfigureAwait(false);
+    }
+
     public override IAsyncEnumerable<KeyValuePair<TKey, TValue>> ReadAllAsync(CancellationToken cancellationToken = default) =>
         RowPages.ReadAsync(rows, KeyRange.All, withValues: false, "read", Read, cancellationToken).ReadableFirst();
+
+    public override IAsyncEnumerable<MultimapChange<TKey, TValue>> WatchAsync(CancellationToken cancellationToken = default) =>
+        WatchAsync(rows, KeyRange.All, cancellationToken);
+
+    public override IAsyncEnumerable<MultimapChange<TKey, TValue>> WatchAsync(TKey key, CancellationToken cancellationToken = default)
+    {
+        var range = RangeOf(key);
+        return WatchAsync(rows.ForKey(range.First), range, cancellationToken);
+    }
+
+    /// <summary>Gets the view and the range of a key's rows, and the key of the row that holds a pair.</summary>
+    public (DataRows OfKey, KeyRange Range, byte[] Pair) Locate(TKey key, TValue value)
+    {
+        var range = RangeOf(key);
+        return (rows.ForKey(range.First), range, [.. range.First, .. Values.BytesOf(value)]);
+    }
+
+    private IAsyncEnumerable<MultimapChange<TKey, TValue>> WatchAsync(DataRows view, KeyRange range, CancellationToken cancellationToken) =>
+        ReportedRows.WatchKeysAsync<KeyValuePair<TKey, TValue>, MultimapChange<TKey, TValue>>(
+            view, range, Read, static change => new(change.Item.Key, change.Item.Value, change.Added, change.Existing), cancellationToken);
 
     private KeyRange RangeOf(TKey key)
     {
@@ -73,7 +119,7 @@ internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMu
         try
         {
             var first = _keys.ReadFirst(key, out int length);
-            var item = _values.Read(key[length..]);
+            var item = Values.Read(key[length..]);
             return item.Error is { } error ? Decoded<KeyValuePair<TKey, TValue>>.Failed(error) : new(new(first, item.Value));
         }
         catch (FormatException wrong)

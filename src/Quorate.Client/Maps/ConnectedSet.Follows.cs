@@ -7,6 +7,9 @@ namespace Quorate.Client;
 
 internal sealed partial class ConnectedSet<T>
 {
+    public override IAsyncEnumerable<SetChange<T>> WatchAsync(CancellationToken cancellationToken = default) =>
+        ReportedRows.WatchKeysAsync(rows, KeyRange.All, (key, _, _) => Items.Read(key), static change => change, cancellationToken);
+
     public override async IAsyncEnumerable<IReadOnlySet<T>> FollowAsync(
         [EnumeratorCancellation] CancellationToken cancellationToken = default)
     {

@@ -32,14 +32,11 @@ internal sealed partial class ConnectedSet<T>(DataRows rows) : QuorateSet<T> whe
     public override async Task<bool> RemoveAsync(T item, CancellationToken cancellationToken = default) =>
         await Items.RemoveAsync(rows, KeyRange.All, KeyOf(item), cancellationToken).ConfigureAwait(false);
 
-    public override async Task<bool> ContainsAsync(T item, CancellationToken cancellationToken = default)
-    {
-        var call = Begin(item);
-        call.Get(call.Bytes.Written);
-        bool exists = await rows.RunAsync(call, DataOperation.Get, "contains", cancellationToken).ConfigureAwait(false);
-        call.Recycle();
-        return exists;
-    }
+    public override async Task<bool> ContainsAsync(T item, CancellationToken cancellationToken = default) =>
+        await rows.ContainsRowAsync(KeyOf(item), cancellationToken).ConfigureAwait(false);
+
+    public override Task<long> CountAsync(CancellationToken cancellationToken = default) =>
+        RowPages.CountAsync(rows, KeyRange.All, "count", cancellationToken);
 
     public override IAsyncEnumerable<T> ReadAllAsync(CancellationToken cancellationToken = default) =>
         RowPages.ReadAsync(rows, KeyRange.All, withValues: false, "read", (key, _, _) => Items.Read(key), cancellationToken)

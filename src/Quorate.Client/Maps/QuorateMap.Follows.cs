@@ -30,13 +30,30 @@ public abstract partial class QuorateMap<TKey, TValue>
     /// <returns>An endless stream of changes.</returns>
     public virtual IAsyncEnumerable<MapChange<TKey, TValue>> WatchAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
+
+    /// <summary>
+    /// Returns the same changes as <see cref="WatchAsync"/>, each with the entry that it replaced in
+    /// <see cref="MapChange{TKey, TValue}.Previous"/>.
+    /// </summary>
+    /// <remarks>The client keeps the serialized values of all watched entries in memory. To watch fewer, use a view of a range.</remarks>
+    /// <param name="cancellationToken">A token that ends the stream.</param>
+    /// <returns>An endless stream of changes.</returns>
+    public virtual IAsyncEnumerable<MapChange<TKey, TValue>> WatchWithPreviousAsync(CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
 }
 
 /// <summary>Describes a change to an entry of a map or tree.</summary>
 /// <param name="Key">The key of the entry.</param>
 /// <param name="Entry">The entry after the change, or <see langword="null"/> if it was removed.</param>
 /// <param name="Existing">Whether this item reports an entry that existed when the watch started, rather than a later change.</param>
-public sealed record MapChange<TKey, TValue>(TKey Key, Entry<TKey, TValue>? Entry, bool Existing);
+public sealed record MapChange<TKey, TValue>(TKey Key, Entry<TKey, TValue>? Entry, bool Existing)
+{
+    /// <summary>
+    /// Gets the entry that the same watch last reported for this key, or <see langword="null"/> if the key did not exist. Only
+    /// <see cref="QuorateMap{TKey, TValue}.WatchWithPreviousAsync"/> sets it; in other watches it is always <see langword="null"/>.
+    /// </summary>
+    public Entry<TKey, TValue>? Previous { get; init; }
+}
 
 public abstract partial class QuorateVariable<T>
 {

@@ -29,6 +29,33 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     public virtual async Task<TValue?> GetValueOrDefaultAsync(TKey key, CancellationToken cancellationToken = default) =>
         await GetAsync(key, cancellationToken).ConfigureAwait(false) is { } entry ? entry.Value : default;
 
+    /// <summary>Determines whether the map contains a key. The value is not deserialized.</summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    public virtual Task<bool> ContainsKeyAsync(TKey key, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Gets the entry with the specified key, and adds it if the key does not exist.</summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="value">The value to store if the key does not exist.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The existing entry, or the added one. Of several concurrent callers, only one adds the entry.</returns>
+    /// <exception cref="QuorateUnreadableException">The stored value cannot be deserialized.</exception>
+    public virtual Task<Entry<TKey, TValue>> GetOrAddAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
+        GetOrAddAsync(key, _ => value, cancellationToken);
+
+    /// <summary>Gets the entry with the specified key, and adds it with a computed value if the key does not exist.</summary>
+    /// <param name="key">The key of the entry.</param>
+    /// <param name="valueFactory">
+    /// The function that computes the value from the key. It runs at most once, and only if the key was not found. Its result is discarded
+    /// if another caller adds the entry first.
+    /// </param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The existing entry, or the added one. Of several concurrent callers, only one adds the entry.</returns>
+    /// <exception cref="QuorateUnreadableException">The stored value cannot be deserialized.</exception>
+    public virtual Task<Entry<TKey, TValue>> GetOrAddAsync(
+        TKey key, Func<TKey, TValue> valueFactory, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
     /// <summary>Adds or replaces an entry. If the entry has a time to live, the write restarts it.</summary>
     /// <param name="key">The key of the entry.</param>
     /// <param name="value">The value to store.</param>
@@ -109,6 +136,37 @@ public abstract partial class QuorateMap<TKey, TValue> : QuorateData<QuorateMap<
     /// <see langword="true"/> if the entry was removed, or <see langword="false"/> if it has a different version or does not exist.
     /// </returns>
     public virtual Task<bool> TryRemoveAsync(TKey key, long version, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Gets the entries with the specified keys. The keys are read concurrently, so the result is not a snapshot.</summary>
+    /// <param name="keys">The keys of the entries.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>
+    /// One element for each key, in the order of the keys: the entry, or <see langword="null"/> if the key does not exist. If a value
+    /// cannot be deserialized, only the <see cref="Versioned{T}.Value"/> of that entry throws.
+    /// </returns>
+    public virtual Task<IReadOnlyList<Entry<TKey, TValue>?>> GetManyAsync(
+        IEnumerable<TKey> keys, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+    /// <summary>Adds or replaces several entries in one transaction: all of them are written, or none.</summary>
+    /// <remarks>If a key occurs several times, its last value is stored. If an entry has a time to live, the write restarts it.</remarks>
+    /// <param name="entries">The keys and values to store.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <exception cref="ArgumentException">There are more than 5,000 entries, or they exceed 4 MB. Nothing was written.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The entries are in several partitions, and exceed 1 MiB in one of them. Nothing was written.
+    /// </exception>
+    public virtual Task SetManyAsync(IEnumerable<KeyValuePair<TKey, TValue>> entries, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Removes several entries in one transaction: all of them are removed, or none. Missing keys are ignored.</summary>
+    /// <param name="keys">The keys of the entries.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <exception cref="ArgumentException">There are more than 5,000 keys, or they exceed 4 MB. Nothing was removed.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The keys are in several partitions, and exceed 1 MiB in one of them. Nothing was removed.
+    /// </exception>
+    public virtual Task RemoveManyAsync(IEnumerable<TKey> keys, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
     /// <summary>Adds an ephemeral entry, which is removed when this client's session ends.</summary>

@@ -38,8 +38,51 @@ public abstract class QuorateMultimap<TKey, TValue> : QuorateData<QuorateMultima
     public virtual Task<IReadOnlyList<TValue>> GetAsync(TKey key, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
+    /// <summary>Determines whether a key has a value.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="value">The value.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    public virtual Task<bool> ContainsAsync(TKey key, TValue value, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Determines whether a key has at least one value.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    public virtual Task<bool> ContainsKeyAsync(TKey key, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Counts all key-value pairs. A large multimap is counted in pages, so the result is not a snapshot.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    public virtual Task<long> CountAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
+    /// <summary>Counts the values of a key. Many values are counted in pages, so the result is not a snapshot.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    public virtual Task<long> CountAsync(TKey key, CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
     /// <summary>Reads all key-value pairs in key order. The result is read in pages and is not a snapshot.</summary>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual IAsyncEnumerable<KeyValuePair<TKey, TValue>> ReadAllAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
+
+    /// <summary>Returns each existing key-value pair, and then every addition and removal in order.</summary>
+    /// <remarks>It resumes after an outage as <see cref="QuorateMap{TKey, TValue}.WatchAsync"/> does, and skips unreadable pairs.</remarks>
+    /// <param name="cancellationToken">A token that ends the stream.</param>
+    /// <returns>An endless stream of changes. The additions and removals of one pair alternate.</returns>
+    public virtual IAsyncEnumerable<MultimapChange<TKey, TValue>> WatchAsync(CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Returns each existing value of a key, and then every addition and removal under that key in order.</summary>
+    /// <param name="key">The key.</param>
+    /// <param name="cancellationToken">A token that ends the stream.</param>
+    /// <returns>An endless stream of changes. The additions and removals of one value alternate.</returns>
+    public virtual IAsyncEnumerable<MultimapChange<TKey, TValue>> WatchAsync(TKey key, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
 }
+
+/// <summary>Describes a change to a multimap.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="Value">The value.</param>
+/// <param name="Added"><see langword="true"/> if the value was added to the key, or <see langword="false"/> if it was removed.</param>
+/// <param name="Existing">Whether this reports a pair that existed when the watch started, rather than a later change.</param>
+public sealed record MultimapChange<TKey, TValue>(TKey Key, TValue Value, bool Added, bool Existing);

@@ -24,6 +24,10 @@ public abstract class QuorateSet<T> : QuorateData<QuorateSet<T>> where T : notnu
     /// <param name="cancellationToken">A token that cancels the call.</param>
     public virtual Task<bool> ContainsAsync(T item, CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
+    /// <summary>Counts the items. A large set is counted in pages, so the result is not a snapshot.</summary>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    public virtual Task<long> CountAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
     /// <summary>Reads all items. The result is read in pages and is not a snapshot.</summary>
     /// <remarks>
     /// Strings, integers, and <see cref="Guid"/>, <see cref="DateOnly"/> and <see cref="DateTimeOffset"/> items are sorted by value.
@@ -38,4 +42,17 @@ public abstract class QuorateSet<T> : QuorateData<QuorateSet<T>> where T : notnu
     /// <param name="cancellationToken">A token that ends the stream.</param>
     public virtual IAsyncEnumerable<IReadOnlySet<T>> FollowAsync(CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
+
+    /// <summary>Returns each existing item, and then every addition and removal in order.</summary>
+    /// <remarks>It resumes after an outage as <see cref="QuorateMap{TKey, TValue}.WatchAsync"/> does, and skips unreadable items.</remarks>
+    /// <param name="cancellationToken">A token that ends the stream.</param>
+    /// <returns>An endless stream of changes. The additions and removals of one item alternate.</returns>
+    public virtual IAsyncEnumerable<SetChange<T>> WatchAsync(CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
 }
+
+/// <summary>Describes a change to a set.</summary>
+/// <param name="Item">The item.</param>
+/// <param name="Added"><see langword="true"/> if the item was added, or <see langword="false"/> if it was removed.</param>
+/// <param name="Existing">Whether this reports an item that existed when the watch started, rather than a later change.</param>
+public sealed record SetChange<T>(T Item, bool Added, bool Existing);

@@ -45,6 +45,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         PrimitiveKind.Map => "map",
         PrimitiveKind.Variable => "variable",
         PrimitiveKind.Counter => "counter",
+        PrimitiveKind.CounterMap => "counter_map",
         PrimitiveKind.IdGenerator => "id_generator",
         PrimitiveKind.Set => "set",
         PrimitiveKind.Multimap => "multimap",
@@ -195,6 +196,16 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
 
     public ValueTask<bool> ChangeAsync(DataCall call, string verb, CancellationToken cancellationToken) =>
         RunAsync(call, DataOperation.Change, verb, cancellationToken);
+
+    /// <summary>Determines whether a row exists.</summary>
+    public async Task<bool> ContainsRowAsync(byte[] key, CancellationToken cancellationToken)
+    {
+        var call = Begin();
+        call.Get(key);
+        bool exists = await RunAsync(call, DataOperation.Get, "contains", cancellationToken).ConfigureAwait(false);
+        call.Recycle();
+        return exists;
+    }
 
     /// <summary>Removes one row. Returns false if there is none.</summary>
     public async Task<bool> RemoveRowAsync(byte[] key, CancellationToken cancellationToken)

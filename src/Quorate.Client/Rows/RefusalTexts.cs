@@ -78,7 +78,7 @@ internal static class RefusalTexts
                 + "for users who lack write permission. Try again in ten minutes."),
         ("this is no name", "A name must be 1 to 512 bytes long and must not contain a null character."),
         ("no transaction can do this", "This operation is not supported in a transaction."),
-        ("it cannot take part", "This kind of primitive cannot be used in a transaction."),
+        ("it cannot take part", "This kind of primitive cannot be used in a transaction, or the members must be upgraded first."),
         // Custom primitives
         ("users' own primitives need a protocol with a leader that is trusted: not totem, not pbft",
             "Custom primitives require a protocol with a trusted leader. They are not available with totem or pbft."),

@@ -17,7 +17,7 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
 
     /// <summary>One view for each fence that was used in each slot, and a row that was read or written through it.</summary>
     private readonly List<(DataRows View, TransactedRow Row)> _fences = [];
-    /// <summary>For each removed item of a set, the search for its older encodings, which runs before the commit.</summary>
+    /// <summary>For each removed item of a set or multimap, the search for its older encodings, which runs before the commit.</summary>
     private readonly List<Func<CancellationToken, Task>> _itemRemovals = [];
 
     /// <summary>The generation of the cluster in which the work began. Its reads mean nothing in a later one.</summary>
@@ -52,11 +52,21 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
     public override async Task<Versioned<T>?> GetAsync<T>(QuorateVariable<T> variable, CancellationToken cancellationToken = default) =>
         await GetAsync(MapOf(variable), "", cancellationToken).ConfigureAwait(false);
 
-    public override async Task<long> GetAsync(QuorateCounter counter, CancellationToken cancellationToken = default)
+    public override async Task<long> GetAsync(QuorateCounter counter, CancellationToken cancellationToken = default) =>
+        await SumAsync(RowsOf(counter), [], cancellationToken).ConfigureAwait(false);
+
+    public override async Task<long> GetAsync<TKey>(
+        QuorateCounterMap<TKey> counters, TKey key, CancellationToken cancellationToken = default)
     {
-        var rows = RowsOf(counter);
-        await ReadAsync(rows, [], cancellationToken).ConfigureAwait(false);
-        lock (_gate) return RowOf(rows, []).Sum();
+        var mine = Unwrap<ConnectedCounterMap<TKey>>(counters, c => c.Rows);
+        return await SumAsync(mine.Rows, mine.Keys.BytesOf(key), cancellationToken).ConfigureAwait(false);
+    }
+
+    public override async Task<bool> ContainsAsync<TKey, TValue>(
+        QuorateMultimap<TKey, TValue> multimap, TKey key, TValue value, CancellationToken cancellationToken = default)
+    {
+        var (ofKey, _, pair) = Unwrap<ConnectedMultimap<TKey, TValue>>(multimap, m => m.Rows).Locate(key, value);
+        return (await ReadAsync(ofKey, pair, cancellationToken).ConfigureAwait(false)).Value is not null;
     }
 
     public override async Task<bool> ContainsAsync<T>(QuorateSet<T> set, T item, CancellationToken cancellationToken = default)
@@ -65,13 +75,16 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         return (await ReadAsync(mine.Rows, mine.KeyOf(item), cancellationToken).ConfigureAwait(false)).Value is not null;
     }
 
-    public override void Set<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key, TValue value)
+    public override void Set<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key, TValue value) =>
+        SetEntry(map, key, value, DataChange.KeepTtl);
+
+    public override void Set<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key, TValue value, TimeSpan timeToLive) =>
+        SetEntry(map, key, value, TimesToLive.Millis(timeToLive));
+
+    public override void Set<TKey>(QuorateCounterMap<TKey> counters, TKey key, long value)
     {
-        var mine = Unwrap<ConnectedMap<TKey, TValue>>(map, m => m.Rows);
-        byte[] bytes = mine.FindKey(key)
-            ?? throw new ArgumentOutOfRangeException(nameof(key), key, $"The key is outside the range of this view of {mine.Rows}.");
-        byte[] written = client.Values.BytesOf(value);
-        Change(mine.Rows, bytes, row => row.Set(mine.Rows, written, mine.Family));
+        var mine = Unwrap<ConnectedCounterMap<TKey>>(counters, c => c.Rows);
+        Change(mine.Rows, mine.Keys.BytesOf(key), row => row.SetNumber(mine.Rows, value, mine.Keys.Family));
     }
 
     public override void Set<T>(QuorateVariable<T> variable, T value) => Set(MapOf(variable), "", value);
@@ -82,15 +95,35 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         if (mine.FindKey(key) is { } bytes) Change(mine.Rows, bytes, row => row.Remove(mine.Rows));
     }
 
+    public override void Remove<TKey>(QuorateCounterMap<TKey> counters, TKey key)
+    {
+        var mine = Unwrap<ConnectedCounterMap<TKey>>(counters, c => c.Rows);
+        Change(mine.Rows, mine.Keys.BytesOf(key), row => row.Remove(mine.Rows));
+    }
+
+    public override void Remove<TKey, TValue>(QuorateMultimap<TKey, TValue> multimap, TKey key, TValue value)
+    {
+        var mine = Unwrap<ConnectedMultimap<TKey, TValue>>(multimap, m => m.Rows);
+        var (ofKey, range, pair) = mine.Locate(key, value);
+        RemoveItem(mine.Values, ofKey, range, pair);
+    }
+
     public override void Remove<T>(QuorateSet<T> set, T item)
     {
         var mine = Unwrap<ConnectedSet<T>>(set, s => s.Rows);
-        byte[] key = mine.KeyOf(item);
-        Change(mine.Rows, key, row =>
-        {
-            row.Remove(mine.Rows);
-            if (mine.Items.HasOlderEncodings) _itemRemovals.Add(token => RemoveOlderAsync(mine, key, row, token));
-        });
+        RemoveItem(mine.Items, mine.Rows, KeyRange.All, mine.KeyOf(item));
+    }
+
+    public override void Add<TKey, TValue>(QuorateMultimap<TKey, TValue> multimap, TKey key, TValue value)
+    {
+        var (ofKey, _, pair) = Unwrap<ConnectedMultimap<TKey, TValue>>(multimap, m => m.Rows).Locate(key, value);
+        Change(ofKey, pair, row => row.Set(ofKey, []));
+    }
+
+    public override void Add<TKey>(QuorateCounterMap<TKey> counters, TKey key, long amount)
+    {
+        var mine = Unwrap<ConnectedCounterMap<TKey>>(counters, c => c.Rows);
+        Change(mine.Rows, mine.Keys.BytesOf(key), row => row.Add(mine.Rows, amount, mine.Keys.Family));
     }
 
     public override void Add<T>(QuorateSet<T> set, T item)
@@ -118,13 +151,34 @@ internal sealed partial class ConnectedTransaction(ConnectedClient client, Conte
         }
     }
 
+    private void SetEntry<TKey, TValue>(QuorateMap<TKey, TValue> map, TKey key, TValue value, long ttlMillis) where TKey : notnull
+    {
+        var mine = Unwrap<ConnectedMap<TKey, TValue>>(map, m => m.Rows);
+        byte[] bytes = mine.FindKey(key)
+            ?? throw new ArgumentOutOfRangeException(nameof(key), key, $"The key is outside the range of this view of {mine.Rows}.");
+        byte[] written = client.Values.BytesOf(value);
+        Change(mine.Rows, bytes, row => row.Set(mine.Rows, written, mine.Family, ttlMillis));
+    }
+
+    private async Task<long> SumAsync(DataRows rows, byte[] key, CancellationToken cancellationToken)
+    {
+        await ReadAsync(rows, key, cancellationToken).ConfigureAwait(false);
+        lock (_gate) return RowOf(rows, key).Sum();
+    }
+
+    private void RemoveItem<T>(ItemFormat<T> items, DataRows rows, KeyRange range, byte[] key) => Change(rows, key, row =>
+    {
+        row.Remove(rows);
+        if (items.HasOlderEncodings) _itemRemovals.Add(token => RemoveOlderAsync(items, rows, range, key, row, token));
+    });
+
     /// <summary>Also removes the older encodings of an item that the transaction removes, if today's encoding is not stored.</summary>
-    private async Task RemoveOlderAsync<T>(ConnectedSet<T> set, byte[] key, TransactedRow row, CancellationToken cancellationToken)
-        where T : notnull
+    private async Task RemoveOlderAsync<T>(
+        ItemFormat<T> items, DataRows rows, KeyRange range, byte[] key, TransactedRow row, CancellationToken cancellationToken)
     {
         if (row.Value is not null || row.ReadVersion != 0) return; // it was added again, or is known to be stored
-        foreach (byte[] older in await set.Items.FindOlderIfMissingAsync(key, cancellationToken).ConfigureAwait(false))
-            lock (_gate) RowOf(set.Rows, older).Remove(set.Rows);
+        foreach (byte[] older in await items.FindOlderIfMissingAsync(rows, range, key, cancellationToken).ConfigureAwait(false))
+            lock (_gate) RowOf(rows, older).Remove(rows);
     }
 
     private DataRows RowsOf(QuorateCounter counter) => Unwrap<ConnectedCounter>(counter, c => c.Rows).Rows;

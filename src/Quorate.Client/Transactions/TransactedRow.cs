@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using Quorate.Wire;
 
 namespace Quorate.Client;
@@ -32,6 +33,9 @@ internal sealed class TransactedRow(byte[] key)
 
     private KeyFamily Family { get; set; }
 
+    /// <summary>Gets or sets the time to live that a set gives the row. An earlier set or removal in this transaction decides it.</summary>
+    private long TtlMillis { get; set; } = DataChange.KeepTtl;
+
     /// <summary>Gets whether the value is known without a read. An addition alone does not make it known.</summary>
     public bool IsKnown => ReadBy is not null || (WrittenBy is not null && Action != DataAction.Add);
 
@@ -50,16 +54,25 @@ internal sealed class TransactedRow(byte[] key)
         if (!IsKnown) (ReadBy, ReadVersion, Value) = (by, version, value);
     }
 
-    public void Set(DataRows by, byte[] value, KeyFamily family = default) =>
-        (WrittenBy, Action, Value, Family) = (by, DataAction.Set, value, family);
-
-    public void Remove(DataRows by) => (WrittenBy, Action, Value) = (by, DataAction.Remove, null);
-
-    public void Add(DataRows by, long amount)
+    public void Set(DataRows by, byte[] value, KeyFamily family = default, long ttlMillis = DataChange.KeepTtl)
     {
-        if (Overflows(Added, amount))
+        (WrittenBy, Action, Value, Family, Added) = (by, DataAction.Set, value, family, 0);
+        if (ttlMillis != DataChange.KeepTtl) TtlMillis = ttlMillis;
+    }
+
+    public void SetNumber(DataRows by, long number, KeyFamily family) => Set(by, BytesOf(number), family);
+
+    public void Remove(DataRows by) => (WrittenBy, Action, Value, Added, TtlMillis) = (by, DataAction.Remove, null, 0, 0);
+
+    /// <summary>Adds to a counter. After a set or a removal, the stored value no longer matters, so the sum is set.</summary>
+    public void Add(DataRows by, long amount, KeyFamily family = default)
+    {
+        bool isReplaced = Action is DataAction.Set or DataAction.Remove;
+        long before = isReplaced ? Sum() : Added;
+        if (Overflows(before, amount))
             throw new OverflowException($"Cannot add {amount} to {by}: the sum of this transaction's additions does not fit in 64 bits.");
-        (WrittenBy, Action, Added) = (by, DataAction.Add, Added + amount);
+        if (isReplaced) SetNumber(by, before + amount, family);
+        else (WrittenBy, Action, Added, Family) = (by, DataAction.Add, before + amount, family);
     }
 
     /// <summary>Gets the value of a counter that was read, including this transaction's additions.</summary>
@@ -74,24 +87,26 @@ internal sealed class TransactedRow(byte[] key)
     private static bool Overflows(long number, long amount) =>
         amount > 0 ? number > long.MaxValue - amount : number < long.MinValue - amount;
 
+    private static byte[] BytesOf(long number)
+    {
+        byte[] bytes = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64LittleEndian(bytes, number);
+        return bytes;
+    }
+
     /// <summary>Writes the arguments of a part that checks that the row is unchanged since it was read.</summary>
-    public void WriteCheck(ByteWriter into) => new DataChange
+    public void WriteCheck(ByteWriter into) => ReadBy!.WriteChange(new DataChange
     {
         Action = DataAction.Check, Condition = ReadVersion == 0 ? DataCondition.IsAbsent : DataCondition.HasVersion, Version = ReadVersion,
         Key = key,
-    }.WriteAsList(into);
+    }, into);
 
     /// <summary>Writes the arguments of a part that only names the row.</summary>
-    public void WriteKey(ByteWriter into) => new DataChange { Action = DataAction.Check, Key = key }.WriteAsList(into);
+    public void WriteKey(ByteWriter into) => UsedBy!.WriteChange(new DataChange { Action = DataAction.Check, Key = key }, into);
 
-    public void WriteChange(ByteWriter into)
+    public void WriteChange(ByteWriter into) => WrittenBy!.WriteChange(new DataChange
     {
-        var number = new ByteWriter(sizeof(long));
-        number.Int64(Added);
-        new DataChange
-        {
-            Action = Action, Version = Family.Code, Key = key, Value = Action == DataAction.Add ? number.Written : Value,
-            TtlMillis = Action == DataAction.Set ? DataChange.KeepTtl : 0,
-        }.WriteAsList(into);
-    }
+        Action = Action, Version = Family.Code, Key = key, Value = Action == DataAction.Add ? BytesOf(Added) : Value,
+        TtlMillis = Action == DataAction.Set ? TtlMillis : 0,
+    }, into);
 }

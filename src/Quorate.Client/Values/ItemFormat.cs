@@ -31,9 +31,9 @@ internal sealed class ItemFormat<T>(DataRows rows)
             || (rows.Values.IsJson && Reencode(stored) is { } again && JsonValues.AreSameItem(present, again, wanted));
     }
 
-    /// <summary>Finds the older encodings of a set's item, unless it is stored in today's.</summary>
-    public Task<List<byte[]>> FindOlderIfMissingAsync(byte[] key, CancellationToken cancellationToken) =>
-        FindOlderAsync(rows, KeyRange.All, key, mayBeStored: true, cancellationToken);
+    /// <summary>Finds the older encodings of an item, unless it is stored in today's. The key is the range's prefix and the item.</summary>
+    public Task<List<byte[]>> FindOlderIfMissingAsync(DataRows view, KeyRange range, byte[] key, CancellationToken cancellationToken) =>
+        FindOlderAsync(view, range, key, mayBeStored: true, cancellationToken);
 
     /// <summary>Removes an item's row or, if it is missing, its older encodings. The key is the range's prefix and the item.</summary>
     public async Task<bool> RemoveAsync(DataRows view, KeyRange range, byte[] key, CancellationToken cancellationToken)

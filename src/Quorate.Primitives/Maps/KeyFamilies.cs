@@ -32,7 +32,7 @@ internal sealed class KeyFamilies(Rows own)
                 : $"its keys are of type {recorded}, and this key is of type {family}. Use the same key type, or delete the map first";
         }
         if (family.IsKnown && !recorded.IsKnown) Sweep(map);
-        own.BeginInternal(map, RowKeys.Families);
+        BeginRecords(map);
         Span<byte> code = stackalloc byte[sizeof(long)];
         BinaryPrimitives.WriteInt64LittleEndian(code, family.Code);
         if (family.IsKnown) own.Put(map.Name, code);
@@ -51,16 +51,19 @@ internal sealed class KeyFamilies(Rows own)
         answer.Bool(isText);
     }
 
+    /// <summary>Selects the records of all primitives of the asker's kind. Maps and counter maps have separate names.</summary>
+    private void BeginRecords(Rows asker) => own.BeginInternal(asker, RowKeys.FamiliesOf(asker.Kind));
+
     private KeyFamily RecordOf(Rows map)
     {
-        own.BeginInternal(map, RowKeys.Families);
+        BeginRecords(map);
         return own.TryGet(map.Name, out var record) ? KeyFamily.From(BinaryPrimitives.ReadInt64LittleEndian(record.Value)) : default;
     }
 
     private bool TryGetFirstKey(Rows asker, ReadOnlySpan<byte> name, out ReadOnlySpan<byte> key)
     {
         _scope.Clear();
-        RowKeys.WriteScope(_scope, PrimitiveKind.Map, name);
+        RowKeys.WriteScope(_scope, asker.Kind, name);
         own.BeginInternal(asker, _scope.Written);
         bool isThere = own.TryGetFrom([], out var first);
         key = first.Key;
@@ -70,14 +73,14 @@ internal sealed class KeyFamilies(Rows own)
     /// <summary>Examines the next records in the order of their names, and removes those of empty maps.</summary>
     private void Sweep(Rows asker)
     {
-        own.BeginInternal(asker, RowKeys.Families);
+        BeginRecords(asker);
         byte[] name = own.TryGet(Cursor, out var cursor) ? cursor.Value.ToArray() : [];
         for (int examined = 0; examined < Swept; examined++)
         {
             if (!own.TryGetAfter(name, out var next) && !own.TryGetAfter(Cursor, out next)) return;
             name = next.Key.ToArray();
             bool isEmpty = !TryGetFirstKey(asker, name, out _);
-            own.BeginInternal(asker, RowKeys.Families);
+            BeginRecords(asker);
             if (isEmpty) own.Delete(name);
         }
         own.Put(Cursor, name);

@@ -87,7 +87,7 @@ internal sealed partial class KeyedData : IPrimitive
         switch (change.Action)
         {
             case DataAction.Set:
-                if (change.Condition != DataCondition.HasVersion && rows.Families?.Admit(rows, change.Family) is { } other) return other;
+                if (AdmitKey(change, rows) is { } other) return other;
                 Put(change, change.Value, rows);
                 break;
             case DataAction.Remove:
@@ -97,7 +97,7 @@ internal sealed partial class KeyedData : IPrimitive
                 rows.SetTtl(change.Key, TtlOf(change, rows));
                 break;
             case DataAction.Add:
-                return Add(change, rows, out number);
+                return (rows.Kind == PrimitiveKind.CounterMap ? AdmitKey(change, rows) : null) ?? Add(change, rows, out number);
             case DataAction.RemoveRange:
                 number = RemoveRange(change, rows);
                 if (number == 0) rows.Families?.ForgetIfEmpty(rows);
@@ -105,6 +105,10 @@ internal sealed partial class KeyedData : IPrimitive
         }
         return null;
     }
+
+    /// <summary>Checks the key family of a change that may create a row. Returns the reason for a rejection, or null.</summary>
+    private static string? AdmitKey(in DataChange change, Rows rows) =>
+        change.Condition == DataCondition.HasVersion ? null : rows.Families?.Admit(rows, change.Family);
 
     /// <summary>
     /// Replaces the value, owner and expiry. Keeping the old owner would delete this write when another client's session ends.

@@ -115,7 +115,8 @@ internal sealed class Fences
     private static void ThrowIfMalformed(in FenceMark fence)
     {
         if (fence.Kind is not (PrimitiveKind.Lock or PrimitiveKind.ReaderWriterLock or PrimitiveKind.Election))
-            throw new FunctionException($"a {fence.Kind} has no fence. Use the fence of a lock, a write lock or an election");
+            throw new FunctionException(
+                $"a {PrimitiveAnswers.FrozenName(fence.Kind)} has no fence. Use the fence of a lock, a write lock or an election");
         if (fence.Token <= 0 || !RowKeys.IsName(fence.Name) || !FenceName.IsWellFormed(fence.Name))
             throw new FunctionException("the fence is malformed. Use the name and the token of a grant");
     }

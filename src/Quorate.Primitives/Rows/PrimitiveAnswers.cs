@@ -12,6 +12,11 @@ internal static class PrimitiveAnswers
         return AnswerCode.Invalid;
     }
 
+    /// <summary>
+    /// Names a kind in a refusal that older members also compute. They print a kind that was added after their release as its number.
+    /// </summary>
+    public static string FrozenName(PrimitiveKind kind) => kind.ToString(kind > PrimitiveKind.Groups ? "D" : "G");
+
     /// <summary>Reports which part of a transaction failed, and why. The index is -1 if no single part is at fault.</summary>
     public static AnswerCode FailPart(this ByteWriter answer, int index, AnswerCode code)
     {

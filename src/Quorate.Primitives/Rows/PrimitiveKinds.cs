@@ -26,6 +26,7 @@ internal static class PrimitiveKinds
             [PrimitiveKind.Map] = data,
             [PrimitiveKind.Variable] = data,
             [PrimitiveKind.Counter] = data,
+            [PrimitiveKind.CounterMap] = new CounterMap(data),
             [PrimitiveKind.IdGenerator] = data,
             [PrimitiveKind.Set] = data,
             [PrimitiveKind.Multimap] = data,

@@ -35,8 +35,11 @@ internal static class RowKeys
     /// <summary>Gets the prefix of the rows that order contending transactions.</summary>
     public static ReadOnlySpan<byte> Reservations => [Internal, Reservation];
 
-    /// <summary>Gets the prefix of the rows that record the key families of maps.</summary>
-    public static ReadOnlySpan<byte> Families => [Internal, Family];
+    private const byte CounterMapFamily = 21;
+
+    /// <summary>Gets the prefix of the rows that record the key families of maps, or of counter maps.</summary>
+    public static ReadOnlySpan<byte> FamiliesOf(PrimitiveKind kind) =>
+        kind == PrimitiveKind.CounterMap ? [Internal, CounterMapFamily] : [Internal, Family];
 
     public static bool IsLock(ReadOnlySpan<byte> key) => key is [Internal, Lock, ..];
 

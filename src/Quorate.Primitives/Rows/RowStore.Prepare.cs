@@ -24,7 +24,7 @@ internal sealed partial class RowStore
 
     private const string NoRequest =
         "this is no request to a primitive: it needs a kind, a name of 1 to 512 bytes without a zero, and an operation";
-    private const string UnknownKind = "the leader's release does not know this kind of primitive";
+    internal const string UnknownKind = "the leader's release does not know this kind of primitive";
     private const string WrongArguments = "the arguments are not those of this operation";
     private const string TooLarge = "what it changes and answers does not fit into one log entry";
 

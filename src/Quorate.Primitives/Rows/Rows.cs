@@ -34,10 +34,10 @@ internal sealed class Rows
     /// <summary>Gets what the member knows about groups, or null for the store's internal rows.</summary>
     internal Groups.GroupChecks? GroupChecks { get; init; }
 
-    /// <summary>Gets the key families if these are the rows of a map in a client's request, and otherwise null.</summary>
+    /// <summary>Gets the key families if these are the rows of a map or counter map in a client's request, and otherwise null.</summary>
     internal KeyFamilies? Families
     {
-        get => _key.Array[0] == (byte)PrimitiveKind.Map ? _families : null;
+        get => Kind is PrimitiveKind.Map or PrimitiveKind.CounterMap ? _families : null;
         init => _families = value;
     }
 
@@ -70,6 +70,8 @@ internal sealed class Rows
 
     /// <summary>Gets the log time in Unix milliseconds. It may stall, so it is meant for display.</summary>
     public long TimeMillis { get; private set; }
+
+    public PrimitiveKind Kind => (PrimitiveKind)_key.Array[0];
 
     public ReadOnlySpan<byte> Name => _key.Written[1..(_scope - 1)];
 

@@ -1,4 +1,5 @@
 using Quorate.Primitives.Fencing;
+using Quorate.Primitives.Maps;
 using Quorate.Primitives.Queues;
 using Quorate.Wire;
 
@@ -84,8 +85,8 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
     private AnswerCode RunPart(in TransactionPart part, int index, Rows rows, bool waits)
     {
         bool isItem = IsItem(part);
-        if (!isItem && (DataOperation)part.Operation != DataOperation.Change) throw Refusal(part, "no transaction can do this");
-        if (!isItem && part.Kind is < PrimitiveKind.Map or > PrimitiveKind.Countdown) throw Refusal(part, "it cannot take part");
+        if (!isItem && (DataOperation)part.Operation != DataOperation.Change) throw Unsupported(part, "no transaction can do this");
+        if (!isItem && !IsData(part.Kind, rows)) throw Unsupported(part, "it cannot take part");
         if (!RowKeys.IsName(part.Name)) throw Refusal(part, "this is no name");
         rows.SwitchTo(part.Kind, part.Name);
         if (isItem) ThrowIfSecond(part, rows);
@@ -109,6 +110,9 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
         return r.Failed || !r.AtEnd ? throw Refusal(part, "the arguments are not those of this operation") : code;
     }
 
+    private static bool IsData(PrimitiveKind kind, Rows rows) =>
+        kind is >= PrimitiveKind.Map and <= PrimitiveKind.Countdown || CounterMap.IsKnown(kind, rows);
+
     /// <summary>Checks whether a part adds an item to a work queue, which has no condition that could fail.</summary>
     public static bool IsItem(in TransactionPart part) =>
         part.Kind == PrimitiveKind.WorkQueue && (QueueOperation)part.Operation == QueueOperation.Add;
@@ -121,6 +125,11 @@ internal sealed class TransactionParts(Dictionary<PrimitiveKind, IPrimitive> pri
         if (rows.TryGet(value, out _)) throw Refusal(part, "a queue takes one item a transaction: put both into one, or take two queues");
     }
 
-    public static FunctionException Refusal(in TransactionPart part, string reason) =>
-        new($"{part.Kind} \"{System.Text.Encoding.UTF8.GetString(part.Name)}\": {reason}");
+    public static FunctionException Refusal(in TransactionPart part, string reason) => Refusal(part.Kind.ToString(), part.Name, reason);
+
+    private static FunctionException Unsupported(in TransactionPart part, string reason) =>
+        Refusal(PrimitiveAnswers.FrozenName(part.Kind), part.Name, reason);
+
+    private static FunctionException Refusal(string kind, ReadOnlySpan<byte> name, string reason) =>
+        new($"{kind} \"{System.Text.Encoding.UTF8.GetString(name)}\": {reason}");
 }

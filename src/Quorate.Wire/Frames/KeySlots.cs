@@ -5,7 +5,8 @@ namespace Quorate.Wire;
 /// <summary>Places the rows of keyed primitives in a group that is partitioned by key (keys.md §1). All clients must agree on it.</summary>
 internal static class KeySlots
 {
-    public static bool IsKeyed(PrimitiveKind kind) => kind is PrimitiveKind.Map or PrimitiveKind.Set or PrimitiveKind.Multimap;
+    public static bool IsKeyed(PrimitiveKind kind) =>
+        kind is PrimitiveKind.Map or PrimitiveKind.Set or PrimitiveKind.Multimap or PrimitiveKind.CounterMap;
 
     /// <summary>Gets the slot of an encoded key. If the key starts with a tag in braces, only the tag is hashed.</summary>
     public static int Of(ReadOnlySpan<byte> key)

@@ -22,6 +22,7 @@ internal enum PrimitiveKind : byte
     Multimap = 10,
     Tree = 11,
     Countdown = 12,
+    CounterMap = 21,
 
     // Work and messages (QueueOperation)
     WorkQueue = 13,

@@ -1,9 +1,9 @@
 namespace Quorate.Wire;
 
 /// <summary>
-/// Operations on maps, variables, counters, id generators, sets, multimaps, trees and countdowns. All of them store rows in the byte order
-/// of their keys, and clients encode keys so that this order matches that of the values. The arguments of each operation start with a
-/// <see cref="FenceMark"/>.
+/// Operations on maps, variables, counters, counter maps, id generators, sets, multimaps, trees and countdowns. All of them store rows in
+/// the byte order of their keys, and clients encode keys so that this order matches that of the values. The arguments of each operation
+/// start with a <see cref="FenceMark"/>.
 /// </summary>
 internal enum DataOperation : byte
 {

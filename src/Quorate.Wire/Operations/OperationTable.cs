@@ -50,7 +50,7 @@ internal static class OperationTable
             Of(Leases, PrimitiveKind.Lock);
             Of(() => Command((byte)WaitQueueOperation.Share, "share", Permission.None, CapacityNeed.None), PrimitiveKind.ReaderWriterLock);
             Of(() => Data(InTransaction), PrimitiveKind.Map, PrimitiveKind.Variable, PrimitiveKind.Counter, PrimitiveKind.IdGenerator,
-                PrimitiveKind.Set, PrimitiveKind.Multimap, PrimitiveKind.Tree);
+                PrimitiveKind.Set, PrimitiveKind.Multimap, PrimitiveKind.Tree, PrimitiveKind.CounterMap);
             Of(() => Ask((byte)DataOperation.Family, "family", Permission.ReadOrWrite, Fenced), PrimitiveKind.Map);
             Of(Countdowns, PrimitiveKind.Countdown);
             Of(Records, PrimitiveKind.Topic, PrimitiveKind.Log);

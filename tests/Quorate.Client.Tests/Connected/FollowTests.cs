@@ -45,6 +45,27 @@ public class FollowTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
+    public async Task Previous_entries_are_right_across_reconnects_even_if_the_reader_modifies_a_value()
+    {
+        await using var wire = new CutWire(member.Address);
+        await using var watcher = QuorateClient.Create(wire.Address);
+        await using var client = member.Connect();
+        var map = client.GetMap<int, int[]>("previous");
+        long version = await map.SetAsync(1, [0]);
+        await using var changes = watcher.GetMap<int, int[]>("previous").WatchWithPreviousAsync().GetAsyncEnumerator();
+        Assert.Null((await Next(changes)).Previous);
+        for (int value = 1; value <= 12; value++)
+        {
+            changes.Current.Entry!.Value[0] = -1;
+            if (value % 3 == 0) await wire.CutAgainAsync();
+            await map.SetAsync(1, [value]);
+            var change = await Next(changes);
+            Assert.Equal((value - 1, version, value), (change.Previous!.Value[0], change.Previous.Version, change.Entry!.Value[0]));
+            version = change.Entry.Version;
+        }
+    }
+
+    [Fact]
     public async Task One_entry_and_a_variable_are_followed()
     {
         await using var client = member.Connect();

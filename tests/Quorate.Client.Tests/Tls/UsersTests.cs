@@ -76,6 +76,21 @@ public sealed class UsersTests : IAsyncLifetime
         await Refusal(() => ann.GetMap<string, string>("orders").SetAsync("k", "v"));
     }
 
+    [Fact]
+    public async Task A_user_who_may_only_write_learns_no_stored_counter_or_entry()
+    {
+        await using var intake = QuorateClient.Create(_member.ZooKeeper + ";user=intake;password=right");
+        var (counters, map) = (intake.GetCounterMap<string>("orders"), intake.GetMap<string, int>("orders"));
+        await counters.SetAsync("k", 1);
+        Assert.False(await counters.SetIfAbsentAsync("k", 2));
+        Assert.Equal("user intake does not have permission to read countermap \"orders\"", await Refusal(() => counters.AddAsync("k", 0)));
+        await Refusal(() => counters.CompareAndSetAsync("k", 1, 2));
+        await map.SetManyAsync([new("a", 1), new("b", 2)]);
+        await map.RemoveManyAsync(["a"]);
+        await Refusal(() => map.GetOrAddAsync("b", 3));
+        await Refusal(() => intake.GetMap<string, int>("prices").SetManyAsync([new("a", 1)]));
+    }
+
     /// <summary>It has the name of one of its parts.</summary>
     [Fact]
     public async Task A_transaction_needs_the_right_to_each_of_its_parts()

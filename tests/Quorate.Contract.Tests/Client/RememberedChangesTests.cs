@@ -17,6 +17,8 @@ public sealed class RememberedChangesTests(SingleMember member) : IClassFixture<
         await map.SetAsync("removed", [], stop);
         await using var changes = map.WatchAsync(stop).GetAsyncEnumerator(stop);
         await changes.NextAsync();
+        await using var withPrevious = map.WatchWithPreviousAsync(stop).GetAsyncEnumerator(stop);
+        var removed = (await withPrevious.NextAsync()).Entry!;
         await using var within = (await topic.SubscribeAsync(stop)).GetAsyncEnumerator(stop);
         await using var beyond = (await topic.SubscribeAsync(stop)).GetAsyncEnumerator(stop);
 
@@ -38,6 +40,11 @@ public sealed class RememberedChangesTests(SingleMember member) : IClassFixture<
         Assert.Equal("large", (await changes.NextAsync()).Key);
         MapChange<string, byte[]>[] differences = [await changes.NextAsync(), await changes.NextAsync()];
         Assert.Contains(differences, change => change is { Key: "changed", Entry.Value: [2] });
-        Assert.Contains(differences, change => change is { Key: "removed", Entry: null });
+        Assert.Contains(differences, change => change is { Key: "removed", Entry: null, Previous: null });
+
+        Assert.Equal("large", (await withPrevious.NextAsync()).Key);
+        differences = [await withPrevious.NextAsync(), await withPrevious.NextAsync()];
+        Assert.Contains(differences, change => change is { Key: "changed", Entry.Value: [2], Previous: null }); // [1] was skipped
+        Assert.Contains(differences, change => change is { Key: "removed", Entry: null } && change.Previous?.Version == removed.Version);
     }
 }

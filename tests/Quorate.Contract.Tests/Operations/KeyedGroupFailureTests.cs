@@ -111,6 +111,8 @@ public sealed class KeyedGroupFailureTests
             wire.Send(WireConnection.Frame(3, number, 0L, false, (byte)5, "stock", (byte)2, (byte)0, key));
             byte[] expected = key == own ? [2, 3] : [6, 6];
             Assert.Equal(expected, new[] { wire.Receive().Kind, wire.Receive().Kind }.Order());
+            wire.Send(WireConnection.Frame(3, number, 0L, false, (byte)21, "counters", (byte)2, (byte)0, key));
+            Assert.Equal(expected[1], wire.Receive().Kind);
         }
     }
 }

@@ -10,6 +10,9 @@ public abstract class SharedClusterTest(SharedCluster shared) : IAsyncLifetime
     /// <summary>Gets the groups in which a theory runs: the default partition and a partitioned group.</summary>
     public static TheoryData<string> Groups => ["default", SharedCluster.Group];
 
+    /// <summary>Gets <see cref="Groups"/> and the group that is partitioned by key.</summary>
+    public static TheoryData<string> AllGroups => ["default", SharedCluster.Group, SharedCluster.KeyedGroup];
+
     internal Cluster Cluster => shared.Cluster;
 
     /// <summary>Gets a name that no other test uses.</summary>

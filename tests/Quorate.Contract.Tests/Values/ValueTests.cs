@@ -105,7 +105,7 @@ public sealed class ValueTests(SharedCluster shared) : SharedClusterTest(shared)
         await StoredAsAsync(new Host("a"), """{"name":"a"}""");
     }
 
-    [Theory, MemberData(nameof(Groups))]
+    [Theory, MemberData(nameof(AllGroups))]
     public async Task An_item_can_be_removed_after_its_type_has_gained_a_property(string group)
     {
         var client = Connect(group);
@@ -123,11 +123,12 @@ public sealed class ValueTests(SharedCluster shared) : SharedClusterTest(shared)
         await client.TransactAsync((transaction, _) =>
         {
             transaction.Remove(set, read[1]);
+            transaction.Remove(multimap, 1, read[1]);
             return Task.CompletedTask;
         }, Stop);
         Assert.True(await multimap.RemoveAsync(1, read[2], Stop));
         Assert.Equal([read[2]], await set.ReadAllAsync(Stop).ToListAsync(Stop));
-        Assert.Equal([read[0], read[1]], await multimap.GetAsync(1, Stop));
+        Assert.Equal([read[0]], await multimap.GetAsync(1, Stop));
     }
 
     [Fact]

@@ -10,7 +10,7 @@ public class OperationTableTests
     private static readonly Dictionary<Type, PrimitiveKind[]> s_kinds = new()
     {
         [typeof(WaitQueueOperation)] = [PrimitiveKind.Lock, PrimitiveKind.ReaderWriterLock, PrimitiveKind.Semaphore, Election],
-        [typeof(DataOperation)] = [Map, Variable, Counter, IdGenerator, Set, Multimap, Tree, Countdown, Topic, Log],
+        [typeof(DataOperation)] = [Map, Variable, Counter, IdGenerator, Set, Multimap, Tree, Countdown, Topic, Log, CounterMap],
         [typeof(CountdownOperation)] = [Countdown],
         [typeof(RecordOperation)] = [Topic, Log],
         [typeof(QueueOperation)] = [WorkQueue, PrimitiveKind.Queue],
