@@ -63,7 +63,7 @@ public sealed class CounterMapTests(SharedCluster shared) : SharedClusterTest(sh
         await grant.DisposeAsync();
         await using var next = await newer.GetLock(Name).AcquireAsync(Stop);
         Assert.Equal(1, await newer.GetCounterMap<string>(Name).FencedBy(next).GetAsync(s_keyInEach[0], Stop));
-        foreach (var (index, key) in s_keyInEach.Index())
+        foreach (var (index, key) in s_keyInEach.Select((key, index) => (index, key)))
         {
             await Assert.ThrowsAsync<QuorateLostException>(() => counters.IncrementAsync(key, Stop));
             await Assert.ThrowsAsync<QuorateLostException>(() => counters.CompareAndSetAsync(key, 0, 1, Stop));
