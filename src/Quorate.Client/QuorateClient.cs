@@ -198,6 +198,10 @@ public abstract class QuorateGroup
     /// <exception cref="NotSupportedException"><typeparamref name="TKey"/> is not a supported key type.</exception>
     public virtual QuorateCounterMap<TKey> GetCounterMap<TKey>(string name) where TKey : notnull => throw new NotSupportedException();
 
+    /// <summary>Gets a list whose items are addressed by their index.</summary>
+    /// <param name="name">The name of the list.</param>
+    public virtual QuorateList<T> GetList<T>(string name) => throw new NotSupportedException();
+
     /// <summary>Gets a generator of unique 64-bit ids.</summary>
     /// <param name="name">The name of the generator.</param>
     public virtual QuorateIdGenerator GetIdGenerator(string name) => throw new NotSupportedException();
