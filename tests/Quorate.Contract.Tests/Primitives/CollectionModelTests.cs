@@ -1,6 +1,9 @@
 namespace Quorate.Contract.Tests.Primitives;
 
-/// <summary>Runs seeded random operations, alone and in transactions, and compares every result and change with a model.</summary>
+/// <summary>
+/// Runs seeded random operations, alone and in transactions, and compares every result and change with a model. Each watch first receives
+/// the removal of an existing entry, which shows that it has listed all partitions.
+/// </summary>
 public sealed class CollectionModelTests(SharedCluster shared) : SharedClusterTest(shared)
 {
     private const int Steps = 100, Keys = 8, End = 1_000;
@@ -11,11 +14,13 @@ public sealed class CollectionModelTests(SharedCluster shared) : SharedClusterTe
     public async Task A_map_and_its_previous_values_follow_the_model(string group)
     {
         var map = Connect(group).GetMap<int, int>(Name);
-        var model = new Dictionary<int, int> { [0] = 0 };
+        var model = new Dictionary<int, int>();
         var history = new List<(int Key, int? Before, int? After)>();
         await map.SetAsync(0, 0, Stop);
         await using var watch = Connect(group).GetMap<int, int>(Name).WatchWithPreviousAsync(Stop).GetAsyncEnumerator(Stop);
         Assert.True(await watch.NextAsync() is { Key: 0, Existing: true, Previous: null });
+        await map.RemoveAsync(0, Stop);
+        Assert.True(await watch.NextAsync() is { Entry: null, Existing: false, Previous.Value: 0 });
         for (int step = 1; step <= Steps; step++)
         {
             int[] keys = [.. Enumerable.Range(0, _random.Next(5)).Select(_ => _random.Next(Keys))];
@@ -61,10 +66,12 @@ public sealed class CollectionModelTests(SharedCluster shared) : SharedClusterTe
     {
         var client = Connect(group);
         var set = client.GetSet<int>(Name);
-        var (model, history) = (new HashSet<int> { End }, new List<SetChange<int>>());
+        var (model, history) = (new HashSet<int>(), new List<SetChange<int>>());
         await set.AddAsync(End, Stop);
         await using var watch = Connect(group).GetSet<int>(Name).WatchAsync(Stop).GetAsyncEnumerator(Stop);
         Assert.Equal(new SetChange<int>(End, Added: true, Existing: true), await watch.NextAsync());
+        await set.RemoveAsync(End, Stop);
+        Assert.Equal(new SetChange<int>(End, Added: false, Existing: false), await watch.NextAsync());
         for (int step = 0; step < Steps; step++)
         {
             var (item, adds) = (_random.Next(Keys), _random.Next(2) == 0);
@@ -87,11 +94,13 @@ public sealed class CollectionModelTests(SharedCluster shared) : SharedClusterTe
     {
         var client = Connect(group);
         var (multimap, watched) = (client.GetMultimap<string, int>(Name), Connect(group).GetMultimap<string, int>(Name));
-        var (model, history) = (new HashSet<(string Key, int Value)> { ("k", End) }, new List<MultimapChange<string, int>>());
+        var (model, history) = (new HashSet<(string Key, int Value)>(), new List<MultimapChange<string, int>>());
         await multimap.AddAsync("k", End, Stop);
         await using var all = watched.WatchAsync(Stop).GetAsyncEnumerator(Stop);
         await using var ofOne = watched.WatchAsync("k", Stop).GetAsyncEnumerator(Stop);
         Assert.All([await all.NextAsync(), await ofOne.NextAsync()], first => Assert.Equal(new("k", End, true, true), first));
+        await multimap.RemoveAsync("k", End, Stop);
+        Assert.All([await all.NextAsync(), await ofOne.NextAsync()], next => Assert.Equal(new("k", End, false, false), next));
         for (int step = 0; step < Steps; step++)
         {
             // Each key is a prefix of the longer ones.
