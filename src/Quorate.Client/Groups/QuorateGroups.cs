@@ -143,7 +143,8 @@ public enum QuoratePartitionBy
     Name,
 
     /// <summary>
-    /// The entries of maps, sets and multimaps are spread over all partitions by a hash of their key. Other primitives are placed by name.
+    /// The entries of maps, sets, multimaps and counter maps are spread over all partitions by a hash of their key. Other primitives are
+    /// placed by name.
     /// </summary>
     /// <remarks>
     /// Snapshots, the order of changes and the order of versions then hold within each partition, and no longer for a whole map.

@@ -463,7 +463,7 @@ internal sealed record GroupRow
     /// </summary>
     public IReadOnlyList<Label> Labels { get; init; } = [];
 
-    /// <summary>Gets whether maps, sets and multimaps are spread over all partitions by their keys (keys.md §1).</summary>
+    /// <summary>Gets whether keyed primitives, such as maps, are spread over all partitions by their keys (keys.md §1).</summary>
     public bool IsByKey { get; init; }
 
     /// <summary>Gets the keys that a partition of this group holds.</summary>
