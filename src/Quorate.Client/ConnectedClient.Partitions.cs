@@ -8,8 +8,8 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// Keeps a connection and a session for each partition in use. The first call opens them, and they close with the client. No partition
-/// depends on another one being available (partitions.md §3).
+/// Keeps a session for each partition in use. The first call opens it, and it closes with the client. The sessions share one connection
+/// per member, but no partition depends on another one being available (partitions.md §3).
 /// </summary>
 internal sealed partial class ConnectedClient
 {
@@ -121,7 +121,7 @@ internal sealed partial class ConnectedClient
     }
 
     private PartitionSession Begin(IReadOnlyList<string> servers, int partition) =>
-        new(SettingsOf(servers, partition, partition == 0 ? null : Root.Core.Servers), Log, _options.Tls, _options.WrapNetwork);
+        new(SettingsOf(servers, partition, partition == 0 ? null : Root.Core.Servers), Log, _driver);
 
     /// <summary>Creates the settings of a core. <paramref name="root"/> is null for the root's own core.</summary>
     private ClientSettings SettingsOf(IReadOnlyList<string> servers, int partition, ServerList? root) => new()

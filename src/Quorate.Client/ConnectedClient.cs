@@ -7,6 +7,7 @@ namespace Quorate.Client;
 internal sealed partial class ConnectedClient : QuorateClient
 {
     private readonly QuorateClientOptions _options;
+    private readonly SessionDriver _driver;
 
     public ConnectedClient(QuorateClientOptions options)
     {
@@ -14,6 +15,7 @@ internal sealed partial class ConnectedClient : QuorateClient
         Values = new ValueFormat(options);
         Log = new ClientLog(options.LoggerFactory);
         Losses = new LossNotifier(Log);
+        _driver = new SessionDriver(options.Tls, options.WrapNetwork);
         Root = Begin(options.ConnectionString.Split(','), partition: 0);
         DefaultGroup = new ConnectedGroup(this);
         Transactions = new CrossPartitionTransactions(this);

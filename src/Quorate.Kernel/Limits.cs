@@ -102,6 +102,12 @@ internal static class Limits
     /// <summary>Maximum bytes queued for all clients of a member. Above this limit, the longest-stalled client is disconnected.</summary>
     public const long MaxUnsentMemberBytes = 512L * 1024 * 1024;
 
+    /// <summary>Maximum number of channels, and therefore sessions, on one client connection (partitions.md §3.1).</summary>
+    public const int MaxChannels = 512;
+
+    /// <summary>Maximum bytes that a client may send on one channel while the member is not reading that channel.</summary>
+    public const int ChannelWindowBytes = 256 * 1024;
+
     /// <summary>Maximum number of requests taken from one connection per turn of the event loop.</summary>
     public const int TurnRequests = 64;
 

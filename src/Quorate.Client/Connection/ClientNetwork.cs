@@ -6,21 +6,19 @@ using System.Net.Sockets;
 namespace Quorate.Client;
 
 /// <summary>
-/// Manages a client's single connection over non-blocking sockets. Used only on the client's thread. Host names are resolved on a separate
+/// Manages a client's connections over non-blocking sockets. Used only on the client's thread. Host names are resolved on a separate
 /// thread, because that can take seconds.
 /// </summary>
 internal sealed class ClientNetwork(Action<Action> post, SslClientAuthenticationOptions? tls = null) : INetwork, IDisposable
 {
     private readonly byte[] _buffer = new byte[64 * 1024];
-    private ClientConnection? _connection;
+    private readonly List<ClientConnection> _connections = [];
     private uint _dials;
-    private bool _canRead, _canWrite;
 
     public Connection Connect(string address, IConnectionOwner owner)
     {
-        _connection?.Abort();
-        var connection = _connection =
-            new ClientConnection(address, owner, _dials++) { Tls = tls is null ? null : new ClientTlsConnection(tls, post) };
+        var connection = new ClientConnection(address, owner, _dials++) { Tls = tls is null ? null : new ClientTlsConnection(tls, post) };
+        _connections.Add(connection);
         int colon = address.LastIndexOf(':');
         string host = address[..Math.Max(0, colon)].Trim('[', ']');
         if (!ushort.TryParse(address.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out ushort port))
@@ -33,35 +31,53 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept) =>
         throw new NotSupportedException("a client does not listen");
 
-    /// <summary>Adds the socket before the loop waits. Returns false if the loop must not wait, because the connection has ended.</summary>
+    /// <summary>Adds the sockets before the loop waits. Returns false if the loop must not wait, because a connection has ended.</summary>
     public bool PrepareWait(PolledSockets sockets)
     {
-        if (_connection is not { } connection) return true;
-        if (connection.Socket is { } socket) sockets.Add(socket, connection.IsConnecting, connection.HasUnsent);
-        return !connection.HasEnded;
+        _connections.RemoveAll(static connection => connection.IsClosed);
+        bool mayWait = true;
+        foreach (var connection in _connections)
+        {
+            if (connection.Socket is { } socket) sockets.Add(socket, connection.IsConnecting, connection.HasUnsent);
+            mayWait &= !connection.HasEnded;
+        }
+        return mayWait;
     }
 
     /// <summary>Determines, after the wait, whether <see cref="Read"/> has anything to report.</summary>
     public bool IsReady(PolledSockets sockets)
     {
-        _canRead = _canWrite = false;
-        if (_connection is not { } connection) return false;
-        if (connection.Socket is { } socket) (_canRead, _canWrite) = (sockets.CanRead(socket), sockets.CanWrite(socket));
-        return _canRead || _canWrite || connection.HasEnded;
+        bool isReady = false;
+        foreach (var connection in _connections)
+        {
+            (connection.CanRead, connection.CanWrite) =
+                connection.Socket is { } socket ? (sockets.CanRead(socket), sockets.CanWrite(socket)) : (false, false);
+            isReady |= connection.CanRead || connection.CanWrite || connection.HasEnded;
+        }
+        return isReady;
     }
 
-    /// <summary>Reports connection events and received bytes to the owner.</summary>
+    /// <summary>Reports connection events and received bytes to the owners.</summary>
     public void Read()
     {
-        if (_connection is not { } connection) return;
-        if (connection.IsConnecting && _canWrite) connection.CompleteConnect();
-        if (_connection == connection && _canRead) connection.Receive(_buffer);
-        connection.NotifyClosed();
+        for (int i = 0; i < _connections.Count; i++)
+        {
+            var connection = _connections[i];
+            if (connection.IsConnecting && connection.CanWrite) connection.CompleteConnect();
+            if (connection.CanRead) connection.Receive(_buffer);
+            connection.NotifyClosed();
+        }
     }
 
-    public void Flush() => _connection?.SendOutput();
+    public void Flush()
+    {
+        foreach (var connection in _connections) connection.SendOutput();
+    }
 
-    public void Dispose() => _connection?.Abort();
+    public void Dispose()
+    {
+        foreach (var connection in _connections) connection.Abort();
+    }
 
     private void Resolve(ClientConnection connection, string host, int port)
     {
@@ -97,6 +113,13 @@ internal sealed class ClientConnection : Connection
     public ClientTlsConnection? Tls { get; init; }
     public bool IsConnecting { get; private set; }
     public bool IsClosed { get; private set; }
+
+    /// <summary>Gets or sets whether the last wait found the socket readable.</summary>
+    public bool CanRead { get; set; }
+
+    /// <summary>Gets or sets whether the last wait found the socket writable, or its connection attempt ended.</summary>
+    public bool CanWrite { get; set; }
+
     public bool HasUnsent => Output.Length > 0 || Tls is { HasUnsent: true };
 
     /// <summary>Gets whether the connection has failed and its owner was not notified yet.</summary>

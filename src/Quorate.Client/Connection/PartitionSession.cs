@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics.CodeAnalysis;
-using System.Net.Security;
 using Quorate.Client.Core;
 
 namespace Quorate.Client;
@@ -9,17 +7,15 @@ namespace Quorate.Client;
 /// Runs the <see cref="ClientCore"/> of one partition on a client loop. Only the loop's thread polls the core and uses the socket; callers
 /// post work and never block on it. Pings, grants and losses do not need the thread pool, so they continue while it is exhausted.
 /// </summary>
-[SuppressMessage("Design", "CA1001", Justification = "The thread itself disposes what it uses when it ends.")]
-internal sealed class PartitionSession : ILoopClient
+internal sealed class PartitionSession
 {
     /// <summary>How long a release waits for the cluster's confirmation.</summary>
     private const long LeaveMicros = 1_000_000;
 
     private readonly ConcurrentQueue<Action<PartitionSession>> _posted = new();
     private readonly Queue<(long Until, TaskCompletionSource Left)> _leaving = new();
-    private readonly ClientNetwork _network;
     private readonly IEventLog _log;
-    private readonly ClientLoop _loop;
+    private readonly SessionDriver _driver;
     private readonly TaskCompletionSource _ended = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
     /// <summary>Held while it ends, and by any thread that runs late work afterwards.</summary>
@@ -30,18 +26,17 @@ internal sealed class PartitionSession : ILoopClient
     private long _session, _unservedSince = ClientClock.Micros();
     private volatile Exception? _failure;
     private volatile bool _hasEnded;
-    private bool _isTurning;
+    private bool _wasOutputFull;
 
-    /// <summary>Creates the session and joins a loop. <paramref name="through"/> may wrap the network.</summary>
-    public PartitionSession(ClientSettings settings, IEventLog log, SslClientAuthenticationOptions? tls = null,
-        Func<INetwork, Action<Action>, INetwork>? through = null)
+    /// <summary>Creates the session and passes it to the client's driver. If the driver has ended, so does the session.</summary>
+    public PartitionSession(ClientSettings settings, IEventLog log, SessionDriver driver)
     {
-        _log = log;
+        (_log, _driver) = (log, driver);
         Partition = settings.Partition;
-        _network = new ClientNetwork(Post, tls);
-        Core = new ClientCore(through?.Invoke(_network, Post) ?? _network, settings, log);
-        _loop = ClientLoop.Reserve();
-        _loop.Join(this);
+        Core = new ClientCore(driver.Network, settings, log);
+        if (driver.TryAdd(this)) return;
+        Core.Close();
+        End();
     }
 
     /// <summary>Gets the core. Used only on the client's thread.</summary>
@@ -73,7 +68,7 @@ internal sealed class PartitionSession : ILoopClient
     {
         if (_hasEnded) return false;
         _posted.Enqueue(work);
-        _loop.OnWorkPosted();
+        _driver.OnWorkPosted();
         return !_hasEnded;
     }
 
@@ -81,7 +76,7 @@ internal sealed class PartitionSession : ILoopClient
     public void Deliver(Action<PartitionSession> work)
     {
         _posted.Enqueue(work);
-        _loop.OnWorkPosted();
+        _driver.OnWorkPosted();
         if (_hasEnded) Drain();
     }
 
@@ -99,7 +94,7 @@ internal sealed class PartitionSession : ILoopClient
     }
 
     /// <summary>Resumes a caller in the thread pool once this turn's input has been read. Called only on the client's thread.</summary>
-    public void ResumeCaller(IThreadPoolWorkItem call) => _loop.ResumeCaller(call);
+    public void ResumeCaller(IThreadPoolWorkItem call) => _driver.ResumeCaller(call);
 
     /// <summary>Leaves a wait queue, and completes <paramref name="left"/> when the cluster confirms or is unreachable.</summary>
     public void LeaveAndNotify(Waiter waiter, TaskCompletionSource left)
@@ -116,43 +111,44 @@ internal sealed class PartitionSession : ILoopClient
         _leaving.Enqueue((ClientClock.Micros() + LeaveMicros, gone));
     }
 
-    private void Post(Action work) => TryPost(_ => work());
-
     public bool HasEnded => _hasEnded;
 
-    public long PrepareWait(PolledSockets sockets)
+    /// <summary>Gets the monotonic time, in microseconds, by which <see cref="Process"/> must be called.</summary>
+    public long NextWake => Math.Min(Core.NextWake, _leaving.TryPeek(out var first) ? first.Until : Instant.Never);
+
+    /// <summary>Starts a turn, before the sockets are read.</summary>
+    public void BeginTurn(Instant now) => Try(now, static (session, at) => session.Core.BeginTurn(at));
+
+    /// <summary>Runs posted and due work. <paramref name="wereSocketsReady"/> means that a full connection may have capacity now.</summary>
+    public void Process(Instant now, bool wereSocketsReady)
     {
-        if (!_network.PrepareWait(sockets)) return 0;
-        return Math.Min(Core.NextWake, _leaving.TryPeek(out var first) ? first.Until : Instant.Never);
+        if (NextWake <= now.Micros || !_posted.IsEmpty || (wereSocketsReady && _wasOutputFull))
+            Try(now, static (session, at) => session.EndTurn(at));
     }
 
-    public void Receive(Instant now, PolledSockets sockets)
+    /// <summary>Ends the session if its core has stopped or failed. Returns whether it did.</summary>
+    public bool TryEnd()
     {
-        bool isReady = _network.IsReady(sockets);
-        _isTurning = isReady || Core.NextWake <= now.Micros || (_leaving.TryPeek(out var first) && first.Until <= now.Micros);
-        if (_isTurning) Try(now, static (client, at) => client.BeginTurn(at));
+        if (!Core.IsStopped && _failure is null) return false;
+        End();
+        return true;
     }
 
-    public void Process(Instant now)
+    /// <summary>Handles any internal exception. Every grant counts as lost, and callers receive the reason.</summary>
+    public void Fail(Exception broken)
     {
-        if (_hasEnded || (!_isTurning && _posted.IsEmpty)) return;
-        Try(now, static (client, at) => client.EndTurn(at));
-        if (Core.IsStopped || _failure is not null) End();
-    }
-
-    private void BeginTurn(Instant now)
-    {
-        Core.BeginTurn(now);
-        _network.Read();
+        if (_failure is not null) return;
+        _failure = broken;
+        _log.Log(LogEvent.ClientLost, 3, "the client stopped because of an internal error; please report it: " + broken);
+        NotifyAll();
     }
 
     private void EndTurn(Instant now)
     {
-        if (!_isTurning) BeginTurn(now);
         RunPosted();
         Core.Poll(now);
         if (!Renew()) Core.LoseSession("the session timeout elapsed");
-        _network.Flush();
+        _wasOutputFull = Core.IsOutputFull;
         Volatile.Write(ref _unservedSince, Core.IsServed ? Instant.Never : Math.Min(_unservedSince, now.Micros));
         NotifyLeft(now.Micros);
     }
@@ -166,15 +162,13 @@ internal sealed class PartitionSession : ILoopClient
         }
         catch (Exception broken)
         {
-            // All internal exceptions end here. Every grant counts as lost, and callers receive the reason.
-            _failure = broken;
-            _log.Log(LogEvent.ClientLost, 3, "the client stopped because of an internal error; please report it: " + broken);
-            NotifyAll();
+            Fail(broken);
         }
     }
 
     private void End()
     {
+        Core.Stop(); // from here on other threads may use the core, so it must not hold a channel
         lock (_ending)
         {
             _hasEnded = true;
@@ -183,7 +177,6 @@ internal sealed class PartitionSession : ILoopClient
             Drain();
             NotifyLeft(Instant.Never);
         }
-        _network.Dispose();
         _ended.TrySetResult();
     }
 

@@ -9,8 +9,6 @@ namespace Quorate.Client.Core;
 /// </summary>
 internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 {
-    private const string UnreadableFrame = "the member sent a frame that this client cannot read; check that their versions are compatible";
-
     private readonly SessionChannel _channel;
     private readonly MemberDialer _dialer;
     private readonly MemberSession _session;
@@ -47,10 +45,11 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     public ConnectCalls Connects { get; }
     public PresenceReporter Presence { get; }
 
-    /// <summary>Gets the monotonic time, in microseconds, by which <see cref="Poll"/> must be called again.</summary>
+    /// <summary>Gets the monotonic time, in microseconds, by which <see cref="Poll"/> must be called. Input resets it to 0.</summary>
     public long NextWake { get; private set; }
 
     public bool IsServed => _channel.IsServed;
+    public bool IsOutputFull => IsServed && !_channel.HasCapacity;
     public bool IsClosed => _channel.IsClosed;
     public bool IsStopped => _channel.Phase == SessionPhase.Stopped;
     public long Zxid => _channel.Zxid;
@@ -68,6 +67,9 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 
     /// <inheritdoc cref="MemberSession.CheckConnection"/>
     public void CheckConnection() => _session.CheckConnection();
+
+    /// <inheritdoc cref="MemberSession.Stop"/>
+    public void Stop() => _session.Stop();
 
     /// <summary>Starts a turn. A session that has timed out is lost here, before any received bytes are read.</summary>
     public void BeginTurn(Instant now)
@@ -110,11 +112,13 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 
     void IConnectionOwner.OnConnected(Connection connection)
     {
+        NextWake = 0;
         if (connection == _channel.Connection) _session.SendHello();
     }
 
     int IConnectionOwner.OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
+        NextWake = 0;
         int used = 0;
         while (connection == _channel.Connection)
         {
@@ -122,7 +126,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
             if (broken) _session.Disconnect(ClientLimits.NotQuorate);
             if (frame.IsEmpty) break;
             used += 4 + frame.Length;
-            if (!Receive(frame)) _session.Disconnect(UnreadableFrame);
+            if (!Receive(frame)) _session.Disconnect(ClientLimits.UnreadableFrame);
         }
         return connection == _channel.Connection ? used : bytes.Length;
     }
@@ -130,7 +134,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     void IConnectionOwner.OnClosed(Connection connection, string reason)
     {
         if (connection != _channel.Connection) return;
-        _channel.Connection = null;
+        (NextWake, _channel.Connection) = (0, null);
         _session.Disconnect(reason);
     }
 

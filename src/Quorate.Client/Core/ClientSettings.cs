@@ -53,6 +53,8 @@ internal static class ClientLimits
     /// <summary>The reason for closing a connection whose first bytes are not a frame.</summary>
     public const string NotQuorate = "the server does not use the Quorate protocol, so the port may belong to another service";
 
+    public const string UnreadableFrame = "the member sent a frame that this client cannot read; check that their versions are compatible";
+
     /// <summary>The maximum number of commands that are unanswered or unacknowledged. Later ones wait (primitives.md §5).</summary>
     public const int MaxOpenCommands = 1024;
 

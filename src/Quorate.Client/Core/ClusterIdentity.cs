@@ -40,6 +40,9 @@ internal sealed class ClusterIdentity
 
     public bool Knows(string server) => _addresses.Contains(server);
 
+    /// <summary>Determines whether the cluster has reported an address as that of a member.</summary>
+    public bool IsReported(string server) => _members.Contains(server);
+
     /// <summary>Determines whether another cluster answers at the given addresses and at all members that were reached.</summary>
     public bool AreAllOther(IEnumerable<string> given) => given.Concat(_reached).All(_others.Contains);
 

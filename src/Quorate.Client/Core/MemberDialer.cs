@@ -5,15 +5,19 @@ internal sealed class MemberDialer
 {
     private readonly INetwork _network;
     private readonly ServerList? _root;
+    private readonly ClusterIdentity _identity;
     private Prng _prng;
 
     public MemberDialer(INetwork network, ClientSettings settings)
     {
-        (_network, _root, _prng) = (network, settings.Root, new Prng(settings.Seed));
+        (_network, _root, _identity, _prng) = (network, settings.Root, settings.Identity, new Prng(settings.Seed));
         Servers = new ServerList(settings.Servers, (int)_prng.Below(settings.Servers.Count));
     }
 
     public ServerList Servers { get; }
+
+    /// <summary>Gets the network if the sessions of this client share their connections, or null.</summary>
+    public SharedConnections? Shared => _network as SharedConnections;
 
     /// <summary>Gets the address of the current connection, or of the last attempt.</summary>
     public string Server { get; private set; } = "";
@@ -30,7 +34,16 @@ internal sealed class MemberDialer
         if (_root is not null) Servers.Add(_root.All);
     }
 
-    public Connection Dial(IConnectionOwner owner) => _network.Connect(Server = Servers.Next(), owner);
+    /// <summary>
+    /// Connects to the next address. An address that no member has reported may be that of a load balancer. Every second round of failed
+    /// attempts dials such an address again, because the member that it is connected to may never serve this partition.
+    /// </summary>
+    public Connection Dial(IConnectionOwner owner)
+    {
+        Server = Servers.Next();
+        return Shared is not { } shared ? _network.Connect(Server, owner)
+            : shared.Connect(Server, owner, dialsAgain: Failures / Servers.Count % 2 == 1 && !_identity.IsReported(Server));
+    }
 
     /// <summary>Schedules the next attempt after a connection has ended, on purpose or by a failure.</summary>
     public void ScheduleRetry(long now, bool failed)

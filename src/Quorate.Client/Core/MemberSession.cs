@@ -75,6 +75,10 @@ internal sealed class MemberSession(
     /// <summary>Gets how long a member may take to respond. This leaves time to try two others before the session is lost.</summary>
     private long ResponseTimeout => Math.Max(_timeoutMicros / 6, ClientLimits.MinResponseTimeoutMicros);
 
+    /// <summary>Gets the time of the next ping. On a shared connection it may be earlier, so that all pings share a packet.</summary>
+    private long NextPing => channel.Connection is ChannelConnection
+        ? dialer.Shared!.AlignPing(_confirmedAt + _timeoutMicros / 3, _timeoutMicros / 3) : _confirmedAt + _timeoutMicros / 3;
+
     /// <summary>
     /// Loses the session if it has timed out. A partition's client also ends if the cluster was replaced, because its partition number
     /// may mean something else in the new cluster.
@@ -192,6 +196,7 @@ internal sealed class MemberSession(
         }
         string addresses = r.Text();
         ulong cluster = ClusterIds.Read(ref r);
+        byte member = r.AtEnd ? (byte)0 : r.Byte();
         if (r.Failed || timeout <= 0 || session == 0) return false;
         if (TryLeaveOtherCluster(cluster, result, zxid, addresses)) return true;
         if (Id != 0 && session != Id) return false;
@@ -207,6 +212,7 @@ internal sealed class MemberSession(
             return true;
         }
         LearnAddresses(addresses, cluster);
+        dialer.Shared?.OnWelcome(channel, dialer.Server, new MemberIdentity(cluster, member));
         return BeginServing(answers, lastApplied);
     }
 
@@ -235,7 +241,7 @@ internal sealed class MemberSession(
         _isPingPending = false;
         dialer.Failures = 0;
         _confirmedAt = _pingSentAt;
-        (_pingAt, _responseDeadline) = (_pingSentAt + _timeoutMicros / 3, Instant.Never);
+        (_pingAt, _responseDeadline) = (NextPing, Instant.Never);
         return true;
     }
 #if MUTANTS
@@ -269,7 +275,7 @@ internal sealed class MemberSession(
         channel.Phase = SessionPhase.Serving;
         channel.UnservedSince = _responseDeadline = Instant.Never;
         _isPingPending = false;
-        _pingAt = _confirmedAt + _timeoutMicros / 3;
+        _pingAt = NextPing;
         LastError = LoginError = "";
         if (!commands.Reconcile(answers, lastApplied, sessionContinues: true)) return false;
         long millis = _timeoutMicros / Instant.MicrosPerMilli;
@@ -344,7 +350,8 @@ internal sealed class MemberSession(
         owner.Close();
     }
 
-    private void Stop()
+    /// <summary>Drops the connection of a closed client, and makes no further attempt.</summary>
+    public void Stop()
     {
         channel.Connection?.Abort();
         channel.Connection = null;

@@ -34,6 +34,11 @@ internal sealed class ClientPort(IFrontend first, ISessions sessions, params (by
         foreach (var (_, frontend) in others) frontend.DisconnectAll(reason);
     }
 
+    public void BeginReading()
+    {
+        foreach (var (_, frontend) in others) frontend.BeginReading();
+    }
+
     public void Poll(Instant now)
     {
         first.Poll(now);

@@ -23,6 +23,9 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
     internal ClientMemory Memory { get; } = new(limits.Memory);
     internal long Turn { get; private set; }
 
+    /// <summary>Gets or sets the port for connections that carry several sessions, or null if the member has none.</summary>
+    internal MultiplexPort? Multiplexing { get; set; }
+
     /// <summary>Gets the time of the last poll. Clients may connect before bootstrap, when the sessions have no clock yet.</summary>
     internal long Now { get; private set; }
 
@@ -43,20 +46,20 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
     internal bool Admit(IAdmittedClient client)
     {
         int others = _byAddress.GetValueOrDefault(client.Address);
-        if (Limits.MaxClientCnxns > 0 && others >= Limits.MaxClientCnxns)
+        if (IsCounted(client) && others >= Limits.MaxClientCnxns)
         {
             Rejected++;
             eventLog.Log(LogEvent.ConnectionRefused, 2,
                 $"too many connections from {client.Address}: the limit is {Limits.MaxClientCnxns} (maxClientCnxns)");
             return false;
         }
-        if (!Memory.TryAddConnection(client.IsSecure, ClientAddress.IsLocal(client.Address)))
+        if (!Memory.TryAddConnection(client.IsSecure && !client.IsChannel, ClientAddress.IsLocal(client.Address)))
         {
             Rejected++;
             Disconnects.Add(2, ClientMemory.ConnectionsFull, client.Address, 0, "");
             return false;
         }
-        if (Limits.MaxClientCnxns > 0) _byAddress[client.Address] = others + 1;
+        if (IsCounted(client)) _byAddress[client.Address] = others + 1;
         _newest.Add(client);
         return true;
     }
@@ -64,12 +67,14 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
     internal void Forget(IAdmittedClient client)
     {
         if (client is PacedConnection { Awaiting: >= 0 } paced) StopAwaiting(paced);
-        Memory.RemoveConnection(client.IsSecure);
-        if (Limits.MaxClientCnxns <= 0) return;
+        Memory.RemoveConnection(client.IsSecure && !client.IsChannel);
+        if (!IsCounted(client)) return;
         _byAddress.TryGetValue(client.Address, out int left);
         if (left > 1) _byAddress[client.Address] = left - 1;
         else _byAddress.Remove(client.Address);
     }
+
+    private bool IsCounted(IAdmittedClient client) => Limits.MaxClientCnxns > 0 && !client.IsChannel;
 
     internal void Poll(Instant now)
     {
@@ -111,13 +116,8 @@ internal sealed class ClientResources(ServingLimits limits, IEventLog eventLog)
     /// <summary>Queues a client until the member knows whether it may serve (sessions.md §6.2).</summary>
     internal void AwaitProof(PacedConnection client) => _awaitingProof.Add(client);
 
-    /// <summary>Resumes the waiting clients. They share one member, so the result for the first applies to all.</summary>
-    private void ResumeAfterProof()
-    {
-        if (_awaitingProof.Count == 0 || !_awaitingProof[0].ResumeAfterProof()) return;
-        foreach (var client in _awaitingProof) client.ResumeAfterProof();
-        _awaitingProof.Clear();
-    }
+    /// <summary>Resumes the waiting clients whose partitions are no longer silent.</summary>
+    private void ResumeAfterProof() => _awaitingProof.RemoveAll(static client => client.ResumeAfterProof());
 
     internal void AwaitWindow(PacedConnection client)
     {

@@ -28,5 +28,6 @@ internal static class ClosingReasons
     public const string MemberBacklog =
         "unread responses use too much of this member's memory, and this client has been stalled the longest";
     public const string ResponseTooLarge = "its response exceeds the maximum frame size";
+    public const string TooManyChannels = "it opened too many sessions on one connection, and the newest was refused";
     public const string Disconnected = "it disconnected without closing its session";
 }

@@ -8,6 +8,9 @@ internal interface IAdmittedClient
 
     bool IsSecure { get; }
 
+    /// <summary>Whether it is a channel. Only the channel's socket counts against maxClientCnxns and is charged for TLS.</summary>
+    bool IsChannel => false;
+
     /// <summary>Whether the connection is open and has not completed its first message.</summary>
     bool IsFresh { get; }
 

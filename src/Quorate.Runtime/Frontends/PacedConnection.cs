@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Frontends;
 
@@ -55,7 +56,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     private const int UnknownCost = 64 * 1024;
 
     private protected readonly ClientResources _shares = shares;
-    private protected readonly Connection _connection = connection;
+    private protected Connection _connection = connection;
     private protected readonly ISessions _sessions = sessions;
     private protected Stage _stage;
     private protected Hold _hold;
@@ -74,6 +75,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     internal long SessionId => _sessionId;
     public bool IsFresh => _stage == Stage.Fresh;
     public bool IsSecure => _connection.IsSecure;
+    public bool IsChannel => _connection is ChannelConnection;
 
     /// <summary>Gets or sets its index in the list of clients that wait for the window, or -1.</summary>
     internal int Awaiting { get; set; } = -1;
@@ -117,6 +119,16 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     public abstract void OnClosed(Connection connection, string reason);
 
     public void OnConnected(Connection connection) { }
+
+    /// <summary>Passes the socket and its admission to a multiplexer, and continues in a channel (partitions.md §3.1).</summary>
+    private protected void MoveToChannel()
+    {
+        HoldInput(0);
+        _connection = _shares.Multiplexing!.Adopt(_connection, this);
+        _connection.Reading = _hold == Hold.None;
+        _connection.Again(); // the socket may have owed this call
+        _left = _unread = 0;
+    }
 
     // ---- Closing
 
@@ -272,7 +284,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// <summary>Resumes the connection. Returns false if the member still does not know whether it may serve.</summary>
     internal bool ResumeAfterProof()
     {
-        if (_sessions.IsSilent) return false;
+        if (_sessions.IsSilent) return _stage == Stage.Gone;
         _waitsForProof = false;
         Release(Hold.Proof);
         if (_waitsToSend) Send();

@@ -233,6 +233,9 @@ internal interface IFrontend : IApplySink
     /// <summary>Disconnects all clients, including those without a session.</summary>
     void DisconnectAll(string reason);
 
+    /// <summary>Handles input that was kept from earlier turns. It is called before the sockets are read.</summary>
+    void BeginReading() { }
+
     /// <summary>Runs the frontend's timers. It is called in every turn.</summary>
     void Poll(Instant now);
 

@@ -89,6 +89,9 @@ internal sealed class ClientMemory(MemoryLimits limits)
         return true;
     }
 
+    /// <summary>Charges the channel in which an admitted connection continues. It cannot be refused.</summary>
+    public void AddChannel() => Connections += ConnectionBytes;
+
     public void RemoveConnection(bool isSecure) => Connections -= CostOf(isSecure);
 
     private static int CostOf(bool isSecure) => isSecure ? SecureConnectionBytes : ConnectionBytes;

@@ -141,6 +141,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         if (Partition.BeginReading(now)) _member!.Network.FlushPeers();
         _groups?.BeginReading(now);
         _messages?.BeginTurn(now);
+        Partition.Frontend.BeginReading(); // last, when every partition knows whether it may still serve
     }
 
     public void BeginTurn(Instant now) => Partition.BeginTurn(now);

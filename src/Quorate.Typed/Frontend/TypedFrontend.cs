@@ -61,7 +61,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         var client = new TypedConnection(this, connection, _sessions) { ListIndex = _clients.Count };
         if (!client.TryAdmit()) return null;
         _clients.Add(client);
-        Metrics.Connections++;
+        if (!client.IsChannel) Metrics.Connections++;
         return client;
     }
 
@@ -119,7 +119,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         _clients[client.ListIndex] = last;
         last.ListIndex = client.ListIndex;
         _clients.RemoveAt(_clients.Count - 1);
-        Metrics.Connections--;
+        if (!client.IsChannel) Metrics.Connections--;
     }
 
     /// <summary>Queues the watches of a closed connection for removal, which is spread over several turns.</summary>

@@ -15,6 +15,12 @@ internal static class TypedFrames
     /// </summary>
     public static ReadOnlySpan<byte> PartitionMagic => "quop"u8;
 
+    /// <summary>
+    /// Gets the first four bytes of a connection that carries several sessions. The member responds with
+    /// <see cref="MemberFrame.Multiplexed"/>, and both sides continue with <see cref="ChannelFrame"/>.
+    /// </summary>
+    public static ReadOnlySpan<byte> MultiplexMagic => "quom"u8;
+
     /// <summary>The protocol version in Hello. A member answers any other with <see cref="HandshakeResult.OtherVersion"/>.</summary>
     public const ushort Version = 1;
 
@@ -97,6 +103,12 @@ internal enum ClientFrame : byte
     /// with <see cref="HandshakeResult.NotAllowed"/>.
     /// </summary>
     Login = 9,
+
+    /// <summary>
+    /// No fields. Turns this connection into a multiplexed one, in which the session continues as channel 0. The client sends only
+    /// <see cref="ChannelFrame"/> after it. It requires a <see cref="MemberFrame.Welcome"/> with a member id.
+    /// </summary>
+    Multiplex = 10,
 }
 
 /// <summary>The frames that a member sends.</summary>
@@ -107,7 +119,7 @@ internal enum MemberFrame : byte
     /// password as two UInt64; Int32 timeout; Int64 zxid; Int64 number of the last command that took effect; Int32 count of unconfirmed
     /// answers, each with Int64 number, Int64 zxid and Sized answer; Text comma-separated client addresses of all members. The client
     /// resends commands above that last number. Commands below it without an answer never take effect. On failure the connection is closed.
-    /// Both forms end with <see cref="ClusterIds"/>.
+    /// Both forms continue with <see cref="ClusterIds"/>. On success, a member that can multiplex adds its id as a byte.
     /// </summary>
     Welcome = 1,
 
@@ -143,6 +155,12 @@ internal enum MemberFrame : byte
     /// value. One version may change many rows, and a client may resume only after a complete version.
     /// </summary>
     Event = 9,
+
+    /// <summary>
+    /// Int32 credit with which each channel begins; <see cref="ClusterIds"/>; Byte member id. The member sends only
+    /// <see cref="ChannelFrame"/> after it.
+    /// </summary>
+    Multiplexed = 10,
 }
 
 /// <summary>The result of a client's handshake.</summary>

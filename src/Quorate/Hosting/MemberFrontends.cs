@@ -25,7 +25,7 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
     public ZooKeeperFrontend Frontend { get; private set; } = null!;
 
     /// <summary>Counts all clients of this member, whereas <c>mntr</c> reports only ZooKeeper clients.</summary>
-    public int ConnectionCount => Frontend.ConnectionCount + _typed.Connections;
+    public int ConnectionCount => Frontend.ConnectionCount + _typed.Connections + Frontend.Shares.Multiplexing!.ConnectionCount;
 
     public int WatchCount => Frontend.WatchCount + _typed.Watches;
 
@@ -62,7 +62,8 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
         };
         return new ClientPort(Frontend, sessions, (TypedFrames.Magic.ToArray(), typed),
             (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
-            (GossipWire.Magic.ToArray(), new GossipFrontend(member, _gate, Frontend.Shares)));
+            (GossipWire.Magic.ToArray(), new GossipFrontend(member, _gate, Frontend.Shares)),
+            (TypedFrames.MultiplexMagic.ToArray(), new MultiplexPort(member, typed, Frontend.Shares)));
     }
 
     /// <summary>

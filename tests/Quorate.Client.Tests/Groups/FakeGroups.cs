@@ -123,6 +123,7 @@ internal sealed class FakeGroups : IAsyncDisposable
         try
         {
             byte[] word = await ReadAsync(client, 4);
+            if (word.AsSpan().SequenceEqual(TypedFrames.MultiplexMagic)) return;
             int partition = word.AsSpan().SequenceEqual(TypedFrames.PartitionMagic) ? BitConverter.ToInt32(await ReadAsync(client, 4)) : 0;
             _open[client] = partition;
             if (partition > 0) Asked.Enqueue(partition);
@@ -183,6 +184,8 @@ internal sealed class FakeGroups : IAsyncDisposable
         while (true)
         {
             byte[] frame = await ReadFrameAsync(member);
+            if ((MemberFrame)frame[4] == MemberFrame.Welcome && frame[5] == 0) // without the member id, the client does not multiplex
+                frame = [.. BitConverter.GetBytes(frame.Length - 5), .. frame[4..^1]];
             if ((MemberFrame)frame[4] == MemberFrame.Welcome) _clusterId = System.Text.Encoding.ASCII.GetString(frame[^16..]);
             if (partition == 0 || !DropsAnswers) await SendAsync(client, turn, frame);
             else if ((MemberFrame)frame[4] == MemberFrame.Answer) Interlocked.Increment(ref _droppedAnswers);

@@ -81,7 +81,7 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
         _known.Add(o, _known.Count);
         if (externals.TryName(o, out string name)) Named(ImageRef.External, name);
         else if (o is string text) Named(ImageRef.Text, text);
-        else if (o is Connection connection) ConnectionRef(connection);
+        else if (o is Connection connection and not Wire.ChannelConnection) ConnectionRef(connection);
         else if (o is IRecordedHandle handle)
         {
             if (handle.Path is { } path) Named(ImageRef.File, path);

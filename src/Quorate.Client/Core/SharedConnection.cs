@@ -1,0 +1,167 @@
+using Quorate.Wire;
+
+namespace Quorate.Client.Core;
+
+/// <summary>The client's end of a connection that carries several sessions to one member (partitions.md §3.2).</summary>
+internal sealed class SharedConnection : Multiplexer
+{
+    private readonly SharedConnections _all;
+
+    /// <summary>The channels whose owners have not received OnConnected.</summary>
+    private readonly List<ChannelConnection> _waiting = [];
+
+    /// <summary>The channels that were requested since the member last sent anything, with the time of the request.</summary>
+    private readonly List<(ChannelConnection Channel, long Since)> _unanswered = [];
+
+    /// <summary>The channel of the session whose plain connection this was, or null if it was dialed.</summary>
+    private ChannelConnection? _adopted;
+
+    private string _dialed = "";
+    private bool _hasSentPrefix;
+
+    private SharedConnection(SharedConnections all) : base(isMember: false, all.Spare) => _all = all;
+
+    /// <summary>Gets the addresses that are known to lead to this connection's member.</summary>
+    public List<string> Addresses { get; } = [];
+
+    public MemberIdentity Member { get; private set; }
+
+    /// <summary>Gets whether the member has confirmed that it multiplexes this connection.</summary>
+    public bool IsReady => Window > 0;
+
+    /// <summary>Gets whether this is an unfinished attempt to reach another member at an address that is connected already.</summary>
+    public bool IsExtra { get; private set; }
+
+    public bool HasWork => (HasOutput && Socket.Unsent < MaxSocketBytes) || ChannelCount + _waiting.Count == 0;
+
+    public static SharedConnection Dial(SharedConnections all, INetwork network, string address, bool isExtra)
+    {
+        var connection = new SharedConnection(all) { _dialed = address, IsExtra = isExtra };
+        if (!isExtra) connection.Addresses.Add(address);
+        connection.Socket = network.Connect(address, connection);
+        return connection;
+    }
+
+    /// <summary>Takes over the plain connection of a session, which continues in <paramref name="channel"/>.</summary>
+    public static SharedConnection Adopt(SharedConnections all, Connection socket, MemberIdentity member, out ChannelConnection channel)
+    {
+        var connection = new SharedConnection(all) { Socket = socket, Member = member };
+        channel = new ChannelConnection { RemoteAddress = socket.RemoteAddress, Owner = socket.Owner };
+        connection._adopted = connection.Add(channel, 0);
+        socket.Owner = connection;
+        TypedFrames.End(socket.Output, TypedFrames.Begin(socket.Output, (byte)ClientFrame.Multiplex));
+        socket.Flush();
+        return connection;
+    }
+
+    public bool LeadsTo(MemberIdentity member) => !IsClosed && Member.IsSameAs(member);
+
+    /// <summary>Creates a channel. Its owner receives OnConnected or OnClosed later.</summary>
+    public ChannelConnection Open(string address, IConnectionOwner owner)
+    {
+        var channel = new ChannelConnection { RemoteAddress = address, Owner = owner };
+        _waiting.Add(channel);
+        _unanswered.Add((channel, _all.Now));
+        return channel;
+    }
+
+    /// <summary>Passes the waiting channels to another connection to the same member, and closes this one.</summary>
+    public void HandOver(SharedConnection other)
+    {
+        other._waiting.AddRange(_waiting);
+        other._unanswered.AddRange(_unanswered);
+        _waiting.Clear();
+        Fail("");
+    }
+
+    public void Poll()
+    {
+        if (IsClosed) return;
+        if (IsSilent())
+        {
+            Fail("the member stopped responding");
+            return;
+        }
+        _waiting.RemoveAll(static channel => channel.HasEnded);
+        if (IsReady)
+        {
+            foreach (var channel in _waiting) Add(channel).Owner!.OnConnected(channel);
+            _waiting.Clear();
+            Send(MaxSocketBytes);
+        }
+        if (ChannelCount + _waiting.Count == 0) Close();
+    }
+
+    public override void OnConnected(Connection connection)
+    {
+        connection.Output.Bytes(TypedFrames.MultiplexMagic);
+        connection.Flush();
+        _hasSentPrefix = true;
+    }
+
+    public override int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
+    {
+        int used = IsReady ? 0 : ReceiveUntilReady(bytes);
+        _unanswered.Clear();
+        return IsClosed ? bytes.Length : IsReady ? used + Receive(bytes[used..]) : used;
+    }
+
+    /// <summary>A member of an earlier release closes the connection when it reads the prefix.</summary>
+    public override void OnClosed(Connection connection, string reason)
+    {
+        if (_hasSentPrefix && !IsReady) _all.OnCannotMultiplex(_dialed);
+        Fail(reason);
+    }
+
+    protected override void OnInvalidFrame(ChannelFrame kind) => Fail(ClientLimits.UnreadableFrame);
+
+    protected override void Fail(string reason)
+    {
+        IsExtra = false;
+        base.Fail(reason);
+        foreach (var channel in _waiting) channel.Fail(reason);
+        _waiting.Clear();
+    }
+
+    /// <summary>
+    /// Determines whether a session has given up on a new channel while the member sent nothing at all. A member confirms each channel at
+    /// once, whatever the state of its partition, so the socket itself must be dead.
+    /// </summary>
+    private bool IsSilent()
+    {
+        foreach (var (channel, since) in _unanswered)
+            if (channel.HasEnded && _all.Now - since >= ClientLimits.MinResponseTimeoutMicros) return true;
+        _unanswered.RemoveAll(static one => one.Channel.HasEnded);
+        return false;
+    }
+
+    /// <summary>Passes the frames of the adopted session on, up to the member's confirmation. Returns the bytes consumed.</summary>
+    private int ReceiveUntilReady(ReadOnlySpan<byte> bytes)
+    {
+        int used = 0;
+        while (!IsReady && !IsClosed)
+        {
+            var frame = TypedFrames.Next(bytes[used..], out bool broken);
+            if (frame.IsEmpty && !broken) break;
+            if (!broken && (MemberFrame)frame[0] == MemberFrame.Multiplexed) ReceiveConfirmation(new ByteReader(frame[1..]));
+            else if (!broken && _adopted is not null) _adopted.Receive(bytes.Slice(used, sizeof(int) + frame.Length));
+            else OnClosed(Socket, ClientLimits.NotQuorate);
+            used += sizeof(int) + frame.Length;
+        }
+        return used;
+    }
+
+    private void ReceiveConfirmation(ByteReader r)
+    {
+        int window = r.Int32();
+        var member = new MemberIdentity(ClusterIds.Read(ref r), r.Byte());
+        if (r.Failed || window <= 0)
+        {
+            OnClosed(Socket, ClientLimits.UnreadableFrame);
+            return;
+        }
+        (Window, Member, IsExtra) = (window, member, false);
+        if (_adopted is null) _all.OnIdentified(this, _dialed);
+        else _adopted.Flush();
+    }
+}

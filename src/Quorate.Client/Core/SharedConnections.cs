@@ -1,0 +1,125 @@
+using Quorate.Wire;
+
+namespace Quorate.Client.Core;
+
+/// <summary>
+/// The network of all sessions of one client. It keeps one connection per member, and gives each session a channel in it (partitions.md
+/// §3.2). Until <see cref="Share"/> is called, and for members that cannot multiplex, it dials plain connections. In each turn its owner
+/// calls <see cref="BeginTurn"/>, runs the cores, and then calls <see cref="Poll"/>.
+/// </summary>
+/// <param name="network">The network of sockets.</param>
+/// <param name="pingSlot">Selects the times at which this client pings, so that not all clients do so at once.</param>
+internal sealed class SharedConnections(INetwork network, int pingSlot) : INetwork
+{
+    /// <summary>The number of times in a ping interval at which clients ping. Clients on one machine therefore also batch.</summary>
+    public const int PingSlots = 32;
+
+    private const int MaxPlainAddresses = 256;
+
+    private readonly List<SharedConnection> _connections = [];
+
+    /// <summary>The addresses whose members seem unable to multiplex. A Welcome that says otherwise removes the address.</summary>
+    private readonly List<string> _plainAddresses = [];
+
+    /// <summary>The sessions that use a plain connection to a member that can multiplex.</summary>
+    private readonly List<(SessionChannel Session, Connection Socket, string Address, MemberIdentity Member)> _shareable = [];
+
+    private bool _isSharing;
+
+    /// <summary>Gets whether <see cref="Poll"/> must be called again without waiting. Valid after the sockets have sent.</summary>
+    public bool HasWork => _connections.Exists(static connection => connection.HasWork);
+
+    internal long Now { get; private set; }
+    internal SpareBuffers Spare { get; } = new();
+
+    /// <summary>Starts sharing connections, because the client has a second session.</summary>
+    public void Share() => _isSharing = true;
+
+    public void BeginTurn(Instant now) => Now = now.Micros;
+
+    /// <summary>Connects waiting channels, moves their output to the sockets, and closes unused and silent connections.</summary>
+    public void Poll()
+    {
+        ShareSockets();
+        foreach (var connection in _connections) connection.Poll();
+        _connections.RemoveAll(static connection => connection.IsClosed);
+    }
+
+    public Connection Connect(string address, IConnectionOwner owner) => Connect(address, owner, dialsAgain: false);
+
+    /// <summary>Opens a channel or a plain connection.</summary>
+    /// <param name="address">The member's address.</param>
+    /// <param name="owner">Receives the connection's events.</param>
+    /// <param name="dialsAgain">Whether to dial an address that is connected already, because it may lead to several members.</param>
+    public Connection Connect(string address, IConnectionOwner owner, bool dialsAgain)
+    {
+        ShareSockets();
+        var connection = _connections.Find(one => !one.IsClosed && one.Addresses.Contains(address));
+        if (connection is null && (!_isSharing || _plainAddresses.Contains(address))) return network.Connect(address, owner);
+        bool isExtra = dialsAgain && connection is { IsReady: true } && !_connections.Exists(static one => one.IsExtra);
+        if (connection is null || isExtra) _connections.Add(connection = SharedConnection.Dial(this, network, address, isExtra));
+        return connection.Open(address, owner);
+    }
+
+    public string Listen(string address, Func<Connection, IConnectionOwner?> accept) =>
+        throw new NotSupportedException("a client does not listen");
+
+    /// <summary>Returns the last time, up to <paramref name="latest"/>, at which all sessions of this client ping together.</summary>
+    public long AlignPing(long latest, long interval) => latest - (latest + interval * pingSlot / PingSlots) % interval;
+
+    /// <summary>Records what a session's Welcome says about its member. The member id is 0 if the member cannot multiplex.</summary>
+    public void OnWelcome(SessionChannel session, string address, MemberIdentity member)
+    {
+        if (session.Connection is ChannelConnection) return;
+        _shareable.RemoveAll(one => one.Session == session);
+        _plainAddresses.Remove(address);
+        if (member.Member == 0) OnCannotMultiplex(address);
+        else _shareable.Add((session, session.Connection!, address, member));
+    }
+
+    internal void OnCannotMultiplex(string address)
+    {
+        if (_plainAddresses.Contains(address)) return;
+        if (_plainAddresses.Count == MaxPlainAddresses) _plainAddresses.RemoveAt(0);
+        _plainAddresses.Add(address);
+    }
+
+    /// <summary>Handles a new connection whose member is known now. It gives way to an older one to the same member.</summary>
+    internal void OnIdentified(SharedConnection connection, string address)
+    {
+        var older = _connections.Find(one => one != connection && one.LeadsTo(connection.Member));
+        Assign(address, older ?? connection);
+        if (older is not null) connection.HandOver(older);
+    }
+
+    private void Assign(string address, SharedConnection connection)
+    {
+        foreach (var other in _connections) other.Addresses.Remove(address);
+        connection.Addresses.Add(address);
+    }
+
+    /// <summary>Multiplexes the plain connections in place. A session that duplicates a shared connection must connect again.</summary>
+    private void ShareSockets()
+    {
+        if (!_isSharing || _shareable.Count == 0) return;
+        foreach (var (session, socket, address, member) in _shareable)
+        {
+            if (session.Connection != socket || !session.IsServed) continue;
+            var owner = socket.Owner!;
+            if (FindMember(member) is { } existing)
+            {
+                Assign(address, existing);
+                socket.Abort();
+                owner.OnClosed(socket, "the client already has another connection to this member");
+                continue;
+            }
+            var connection = SharedConnection.Adopt(this, socket, member, out var channel);
+            _connections.Add(connection);
+            Assign(address, connection);
+            session.Connection = channel;
+        }
+        _shareable.Clear();
+    }
+
+    private SharedConnection? FindMember(MemberIdentity member) => _connections.Find(one => one.LeadsTo(member));
+}

@@ -1,0 +1,162 @@
+using System.Globalization;
+using Quorate.Runtime.Memory;
+using Quorate.Wire;
+
+namespace Quorate.Runtime.Frontends;
+
+/// <summary>
+/// The member's end of a connection that carries several sessions (partitions.md §3.1). It passes each channel to the frontend of its
+/// partition, which authenticates and serves the channel like any other connection.
+/// </summary>
+internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
+{
+    private readonly MultiplexPort _port;
+    private readonly ClientResources _shares;
+
+    /// <summary>The input that waits for the next turn, the output that is older than one check, and the charge for both.</summary>
+    private int _unhandled, _stalled, _charged;
+
+    private long _writtenAtCheck, _microsWithoutSession;
+
+    public MultiplexedConnection(MultiplexPort port, Connection socket) : base(isMember: true, port.Spare)
+    {
+        (_port, _shares, Socket, Window) = (port, port.Shares, socket, port.WindowBytes);
+        Address = ClientAddress.Expand(ClientAddress.HostOf(socket.RemoteAddress));
+    }
+
+    public string Address { get; }
+    public bool IsSecure => Socket.IsSecure;
+
+    /// <summary>Gets false, because <see cref="Check"/> applies the handshake deadline whenever the connection has no session.</summary>
+    public bool IsFresh => false;
+
+    internal LinkedListNode<MultiplexedConnection>? Node { get; set; }
+
+    /// <summary>Gets or sets whether the port visits the connection in each turn.</summary>
+    internal bool IsActive { get; set; }
+
+    internal bool HasWork => !IsClosed && (HasOutput || HasDue || !Socket.Reading);
+
+    public void EndHandshake() => Disconnect(1, ClosingReasons.HandshakeTimeout);
+
+    public override void OnConnected(Connection connection) { }
+
+    public override int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
+    {
+        int used = Receive(bytes);
+        _unhandled = bytes.Length - used;
+        Charge();
+        SendOutput();
+        if (HasWork) OnWork();
+        return IsClosed ? bytes.Length : used;
+    }
+
+    internal void Greet()
+    {
+        var w = Socket.Output;
+        int start = TypedFrames.Begin(w, (byte)MemberFrame.Multiplexed);
+        w.Int32(Window);
+        ClusterIds.Write(w, _port.Identity.Cluster);
+        w.Byte(_port.Identity.Member);
+        TypedFrames.End(w, start);
+        Socket.Flush();
+    }
+
+    internal ChannelConnection Adopt(IConnectionOwner owner)
+    {
+        var channel = NewChannel(0);
+        channel.Owner = owner;
+        return channel;
+    }
+
+    /// <summary>Moves output to the socket. Returns whether anything was moved.</summary>
+    internal bool SendOutput()
+    {
+        if (IsClosed) return false;
+        bool hasSent = Send((int)Math.Clamp(_shares.Backlog.CapacityPerConnection, SliceBytes, MaxSocketBytes));
+
+        // Credit and Close frames do not wait for capacity, so a client that never reads must not cause more of them.
+        Socket.Reading = Socket.Unsent <= 2 * MaxSocketBytes;
+        return hasSent;
+    }
+
+    /// <summary>Closes a connection that has had no session for too long, and charges output whose channels may have ended.</summary>
+    internal void Check()
+    {
+        Trim();
+        _stalled = (int)Math.Max(0, _writtenAtCheck - Sent);
+        _writtenAtCheck = Written;
+        Charge();
+        _microsWithoutSession = HasSession() ? 0 : _microsWithoutSession + MultiplexPort.CheckMicros;
+        if (_microsWithoutSession > _shares.Limits.HandshakeMillis * Instant.MicrosPerMilli) EndHandshake();
+    }
+
+    internal override bool TryHold(ChannelConnection channel, int bytes)
+    {
+        if (_shares.Memory.HoldInput(ref channel.Charged, bytes)) return true;
+        Log(2, ClientMemory.InputFull);
+        SendClose(channel);
+        channel.Fail(ClientMemory.InputFull);
+        return false;
+    }
+
+    protected override void OnWork() => _port.Activate(this);
+
+    protected override void OnOpen(int id, ReadOnlySpan<byte> first)
+    {
+        if (_port.Route(first) is not { } frontend)
+        {
+            Disconnect(2, ClosingReasons.NotQuorate, ": it opened a channel with " + ClientAddress.DescribeBytes(first));
+            return;
+        }
+        if (ChannelCount >= _port.MaxChannels)
+        {
+            Log(2, ClosingReasons.TooManyChannels, string.Create(CultureInfo.InvariantCulture, $": the limit is {_port.MaxChannels}"));
+            Write(ChannelFrame.Close, id, 0);
+            return;
+        }
+        Write(ChannelFrame.Credit, id, 0); // shows that the socket works, even if the partition is silent
+        var channel = NewChannel(id);
+        channel.Owner = frontend.Accept(channel);
+        if (channel.Owner is null) channel.Abort();
+        else channel.Receive(first[ClientPort.PrefixBytes..]);
+    }
+
+    protected override void OnInvalidFrame(ChannelFrame kind) => Disconnect(2, ClosingReasons.Undecodable,
+        string.Create(CultureInfo.InvariantCulture, $": a channel frame of kind {(byte)kind} is invalid or exceeds its credit"));
+
+    protected override void Fail(string reason)
+    {
+        if (IsClosed) return;
+        base.Fail(reason);
+        _shares.Memory.HoldInput(ref _charged, 0);
+        _port.Remove(this);
+    }
+
+    private ChannelConnection NewChannel(int id) => Add(new ChannelConnection
+    {
+        Number = Socket.Number, RemoteAddress = Socket.RemoteAddress, IsSecure = Socket.IsSecure, Certificate = Socket.Certificate,
+    }, id);
+
+    private bool HasSession()
+    {
+        foreach (var channel in Channels)
+            if (channel.Owner is IAdmittedClient { IsFresh: false }) return true;
+        return false;
+    }
+
+    private void Charge()
+    {
+        if (!IsClosed && !_shares.Memory.HoldInput(ref _charged, _unhandled + _stalled)) Disconnect(2, ClientMemory.InputFull);
+    }
+
+    private void Disconnect(int level, string reason, string detail = "")
+    {
+        if (IsClosed) return;
+        Log(level, reason, detail);
+        Fail(reason);
+    }
+
+    private void Log(int level, string reason, string detail = "") =>
+        _shares.Disconnects.Add(level, reason, ClientAddress.WithPort(Address, Socket.RemoteAddress), 0, detail);
+}
