@@ -22,9 +22,9 @@ public sealed class RecordTests : IDisposable
 
     public void Dispose() => Directory.Delete(_root, true);
 
-    private QuorateMember Start(string storage = "disk", long recordSize = 256L * 1024 * 1024)
+    private QuorateMember Start(string storage = "disk", long recordSize = 256L * 1024 * 1024, string groups = "")
     {
-        var member = new QuorateMember(new QuorateOptions { Data = Path.Combine(_root, "data"), ZooKeeper = "127.0.0.1:0", Storage = storage, SegmentBytes = 20 * 1024 * 1024, Record = Record, RecordSize = recordSize }, NullLogger.Instance);
+        var member = new QuorateMember(new QuorateOptions { Data = Path.Combine(_root, "data"), ZooKeeper = "127.0.0.1:0", Storage = storage, SegmentBytes = 20 * 1024 * 1024, Record = Record, RecordSize = recordSize, Groups = groups }, NullLogger.Instance);
         if (Directory.Exists(Record)) _earlier = Directory.GetFiles(Record, "*.record");
         member.Start();
         return member;
@@ -195,9 +195,13 @@ public sealed class RecordTests : IDisposable
     [Fact]
     public async Task The_ring_lets_the_oldest_segments_go()
     {
-        var member = Start("memory", recordSize: 64 * 1024 * 1024);
+        var member = Start("memory", recordSize: 64 * 1024 * 1024, groups: "orders=1");
         using (var client = await Live(member, 10))
         {
+            await using var typed = QuorateClient.Create(member.ZooKeeper); // its channels are part of every later state image
+            var counter = typed.GetGroup("orders").GetCounter("n");
+            await counter.IncrementAsync();
+
             // 200 KB each, and no state: a read of a node that is not there.
             var asking = BenchConnection.Open(Address.Parse(member.ZooKeeper, out _)!.Value).Socket;
             var w = new ByteWriter();
@@ -211,6 +215,7 @@ public sealed class RecordTests : IDisposable
                 if (i == 250) Assert.True(SpinWait.SpinUntil(() => Directory.GetFiles(Record, "*.record").Sum(s => new FileInfo(s).Length) > 40_000_000, TimeSpan.FromSeconds(60)));
             }
             asking.Dispose();
+            Assert.Equal(2, await counter.IncrementAsync());
             await member.DisposeAsync();
         }
         string[] segments = Directory.GetFiles(Record, "*.record");

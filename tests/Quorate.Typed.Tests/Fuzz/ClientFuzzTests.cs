@@ -109,6 +109,33 @@ public class ClientFuzzTests
     }
 
     [Fact]
+    public void Channel_frames()
+    {
+        var (stage, fields) = (new FuzzStage(1, settings: new() { WindowBytes = 64 }), new Fields(1));
+        stage.AwaitGroups();
+        var (client, closed, opened) = (stage.Dial(1, TypedFrames.MultiplexMagic), 0, 0);
+        for (int number = 0; number < 2_000; number++)
+        {
+            var kind = (ChannelFrame)(fields.OneIn(40) ? fields.Below(6) : opened == 0 || fields.OneIn(3) ? 1 : fields.OneIn(5) ? 4 : 2);
+            var (w, body) = (client.Connection.Output, new ByteWriter());
+            if (kind == ChannelFrame.Open) body.Bytes(fields.OneIn(2) ? TypedFrames.Magic : [.. TypedFrames.PartitionMagic, 1, 0, 0, 0]);
+            if (kind == ChannelFrame.Data) fields.Write(body, fields.OneIn(2) ? "ib" : fields.AnyLayout());
+            w.Byte((byte)kind);
+            w.Int32(fields.OneIn(60) ? (int)fields.Number() : kind == ChannelFrame.Open ? ++opened : 1 + fields.Below(Math.Max(1, opened)));
+            w.Int32(fields.OneIn(60) ? (int)fields.Number() : body.Length);
+            w.Bytes(body.Written);
+            client.Connection.Flush();
+            FuzzStage.Bounded($"frame {number} of kind {kind}", () => stage.Street.Run(3));
+            if (client.IsClosed) (client, closed, opened) = (stage.Dial(1, TypedFrames.MultiplexMagic), closed + 1, 0);
+        }
+        Assert.InRange(closed, 30, 1_000);
+        client.Connection.Abort();
+        stage.Street.Run(3);
+        Assert.Equal((0, 0), (stage.Members[0].ClientMemory.Connections, stage.Members[0].ClientMemory.Input));
+        Assert.False(stage.ConnectTyped().IsClosed);
+    }
+
+    [Fact]
     public void Long_labels_of_a_client_are_cut_without_stalling_the_member()
     {
         var stage = new FuzzStage(1);

@@ -26,9 +26,9 @@ internal sealed class FuzzStage
 
     private readonly Door _clients;
 
-    public FuzzStage(int members, string protocol = "raft")
+    public FuzzStage(int members, string protocol = "raft", FuzzSettings? settings = null)
     {
-        Members = [.. Enumerable.Range(1, members).Select(id => new FuzzedMember(Street, (byte)id, members, protocol))];
+        Members = [.. Enumerable.Range(1, members).Select(id => new FuzzedMember(Street, (byte)id, members, protocol, settings))];
         _clients = Street.Open("clients:1");
         Street.Until(() => Members.TrueForAll(static m => m.Member.Serving));
     }
@@ -84,6 +84,18 @@ internal sealed class FuzzStage
     }
 }
 
+/// <summary>The group and the client port of the members of a <see cref="FuzzStage"/>.</summary>
+internal sealed record FuzzSettings
+{
+    public int Partitions { get; init; } = 1;
+    public int? Replicas { get; init; }
+    public int WindowBytes { get; init; } = Limits.ChannelWindowBytes;
+    public FrontendOptions Frontend { get; init; } = new();
+
+    /// <summary>Gets the ids of the members that, like those of earlier releases, cannot multiplex.</summary>
+    public byte[] OldMembers { get; init; } = [];
+}
+
 /// <summary>Sends frames, and counts those that come back.</summary>
 internal sealed class FuzzClient : IConnectionOwner
 {
@@ -119,11 +131,13 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
 {
     private const int EntryBytes = 256 * 1024;
     private readonly Door _peers, _clients;
+    private readonly FuzzSettings _settings;
     private ClientResources? _shares;
     private Prng _chance;
 
-    public FuzzedMember(Street street, byte id, int members, string protocol)
+    public FuzzedMember(Street street, byte id, int members, string protocol, FuzzSettings? settings = null)
     {
+        _settings = settings ?? new();
         _chance = new Prng(id);
         (_peers, _clients) = (street.Open($"m{id}:1", new Beginning(this)), street.Open($"m{id}:2181", new Ending(this)));
         var agreement = new AgreementOptions { MaxEntryBytes = EntryBytes };
@@ -138,7 +152,11 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
             },
             Protocol = GroupProtocol.Find(protocol, agreement)!,
             Sessions = new SessionOptions { MaxEntryBytes = EntryBytes, StreamWindowBytes = EntryBytes },
-            Groups = [new("shop") { Partitions = 1 }, new(FuzzStage.GossipGroup) { Protocol = GroupRow.Gossip }],
+            Groups =
+            [
+                new("shop") { Partitions = _settings.Partitions, Replicas = _settings.Replicas },
+                new(FuzzStage.GossipGroup) { Protocol = GroupRow.Gossip },
+            ],
         }, new SimDisk(id), this, this, this, this);
         Member.Start(street.Now);
     }
@@ -146,6 +164,8 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
     public Member Member { get; }
     public List<(FrameKind Kind, byte[] Body)> Received { get; } = [];
     public ClientMemory ClientMemory => _shares!.Memory;
+    public Door Peers => _peers;
+    public Door Clients => _clients;
 
     public ulong Features =>
         MemberFeatures.Typed | MemberFeatures.Groups | MemberFeatures.Labels | MemberFeatures.Messages | MemberFeatures.AllRules;
@@ -183,11 +203,16 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
     public IFrontend CreateFrontend(IStateMachine machine, ISessions sessions, Member member)
     {
         var both = (PartitionStateMachine)machine;
-        var face = new ZooKeeperFrontend(both.Tree, sessions, new FrontendOptions(), this);
+        var face = new ZooKeeperFrontend(both.Tree, sessions, _settings.Frontend, this);
         var typed = new TypedFrontend(both.Store, sessions, _shares = face.Shares, new ClusterView(member, this));
-        return new ClientPort(face, sessions, (TypedFrames.Magic.ToArray(), typed),
-            (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
-            (GossipWire.Magic.ToArray(), new GossipFrontend(member, typed.Gate, face.Shares)));
+        List<(byte[], IFrontend)> others =
+        [
+            (TypedFrames.Magic.ToArray(), typed), (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
+            (GossipWire.Magic.ToArray(), new GossipFrontend(member, typed.Gate, face.Shares)),
+        ];
+        if (!_settings.OldMembers.Contains(member.Options.Self.Value))
+            others.Add(([.. TypedFrames.MultiplexMagic], new MultiplexPort(member, typed, _shares) { WindowBytes = _settings.WindowBytes }));
+        return new ClientPort(face, sessions, [.. others]);
     }
 
     private sealed class Beginning(FuzzedMember member) : IResident

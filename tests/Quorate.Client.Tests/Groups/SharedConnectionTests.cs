@@ -1,0 +1,105 @@
+using Microsoft.Extensions.Logging.Abstractions;
+using Quorate.Hosting;
+using Quorate.Shell;
+using Quorate.Testing;
+
+namespace Quorate.Client.Tests.Groups;
+
+/// <summary>The sessions of all partitions share one socket per member (partitions.md §3.2).</summary>
+[Trait("Tier", "Slow")]
+public sealed class SharedConnectionTests
+{
+    private static readonly TimeSpan s_limit = TimeSpan.FromSeconds(60);
+
+    [Fact]
+    public async Task A_client_that_uses_64_partitions_has_one_socket_per_member_and_keeps_its_locks_in_a_failover()
+    {
+        using var limit = new CancellationTokenSource(s_limit);
+        await using var cluster = await QuorateInMemoryCluster.StartAsync(static o => o.Groups = "orders=64", 3, limit.Token);
+        await using var client = (ConnectedClient)cluster.Connect(configure: static o => o.SessionTimeout = TimeSpan.FromSeconds(30));
+        await client.ConnectAsync(limit.Token);
+        var sockets = new CountingNetwork();
+        await using var counted = new ConnectedClient(new QuorateClientOptions
+        {
+            ConnectionString = string.Join(',', client.Root.Core.Servers.All), SessionTimeout = TimeSpan.FromSeconds(30),
+            WrapNetwork = sockets.Wrap,
+        });
+        var orders = counted.GetGroup("orders");
+        var locks = await Task.WhenAll(Enumerable.Range(0, 640).Select(i => orders.GetLock($"lock{i}").AcquireAsync(limit.Token)));
+        Assert.Equal(64, Enumerable.Range(1, 1_000).Count(number => counted.Find(number) is not null));
+        Assert.Equal(3, sockets.Open);
+
+        await cluster.StopAsync(2);
+        await Task.WhenAll(Enumerable.Range(0, 640).Select(i => orders.GetCounter($"lock{i}").IncrementAsync(limit.Token)));
+        Assert.All(locks, static held => Assert.True(held.IsHeld));
+        await counted.DisposeAsync();
+        Assert.Equal(0, sockets.Open);
+    }
+
+    [Fact]
+    public async Task Channels_have_the_identity_and_address_of_their_socket_and_are_revoked_with_their_user()
+    {
+        using var authority = new Authority();
+        using var limit = new CancellationTokenSource(s_limit);
+        string ann = $"ann {UserLine.SecretOf("right")} read=* write=*\n", audit = Path.Join(authority.Directory, "audit");
+        string users = authority.Write("users", ann + "machine certificate read=* write=*\n");
+        await using var member = new QuorateMember(new QuorateOptions
+        {
+            Data = Path.Join(authority.Directory, "data"), Storage = "memory", ZooKeeper = "127.0.0.1:0", Users = users, AuditLog = audit,
+            SecureClientPort = "0", TlsCertificate = authority.Give("member"), TlsAuthority = authority.File, Groups = "orders=4",
+            MaxClientCnxns = 2,
+        }, NullLogger.Instance);
+        member.Start();
+        await member.Ready.WaitAsync(limit.Token);
+        string secure = $"{member.SecureClients};tlsAuthority={authority.File};sessionTimeout=00:00:06";
+        await using var byPassword = QuorateClient.Create($"{secure};tlsCertificate={authority.Give("other")};user=ann;password=right");
+        await using var byCertificate = QuorateClient.Create($"{secure};tlsCertificate={authority.Give("machine")}");
+        string large = new('x', Limits.ChannelWindowBytes + 1);
+        foreach (var client in new[] { byPassword, byCertificate })
+            await Task.WhenAll(Maps(client).Select(map => map.SetAsync(1, large, limit.Token)));
+        foreach (var map in Maps(byCertificate)) Assert.Equal(large, (await map.GetAsync(1, limit.Token))!.Value);
+        while (member.Metrics.Connections != 2) await Task.Delay(10, limit.Token);
+
+        await File.WriteAllTextAsync(users, ann, limit.Token);
+        foreach (var map in Maps(byCertificate))
+        {
+            await Assert.ThrowsAsync<QuorateNotAllowedException>(async () =>
+            {
+                while (await map.CountAsync(limit.Token) == 1) await Task.Delay(20, limit.Token);
+            });
+        }
+        foreach (var map in Maps(byPassword)) Assert.Equal(1, await map.CountAsync(limit.Token));
+
+        await byPassword.DisposeAsync();
+        await member.StopAsync();
+        string[] lines = await File.ReadAllLinesAsync(audit, limit.Token);
+        foreach (string user in new[] { "\"ann\"", "\"machine\"" })
+            Assert.Equal(16, lines.Count(line => new[] { user, "127.0.0.1:", "orders" }.All(line.Contains)));
+    }
+
+    private static IEnumerable<QuorateMap<int, string>> Maps(QuorateClient client) =>
+        Enumerable.Range(0, 16).Select(i => client.GetGroup("orders").GetMap<int, string>($"map{i}"));
+
+    private sealed class CountingNetwork : INetwork
+    {
+        private readonly System.Collections.Concurrent.ConcurrentQueue<Connection> _dialed = [];
+        private INetwork _sockets = null!;
+
+        public int Open => _dialed.Count(static connection => connection.Owner is not null);
+
+        public INetwork Wrap(INetwork sockets, Action<Action> post)
+        {
+            _sockets = sockets;
+            return this;
+        }
+
+        public Connection Connect(string address, IConnectionOwner owner)
+        {
+            var connection = _sockets.Connect(address, owner);
+            _dialed.Enqueue(connection);
+            return connection;
+        }
+
+        public string Listen(string address, Func<Connection, IConnectionOwner?> accept) => throw new NotSupportedException();
+    }
+}

@@ -1,0 +1,232 @@
+using Quorate.Client.Core;
+using Quorate.Runtime.Frontends;
+using Quorate.Typed.Tests.Fuzz;
+using Quorate.Wire;
+
+namespace Quorate.Typed.Tests.Channels;
+
+/// <summary>Both ends of the multiplexer over sockets that take random parts of the output. The member's frontend echoes.</summary>
+internal sealed class ChannelBench : INetwork, IFrontend, IEventLog
+{
+    private readonly List<BenchSocket> _sockets = [];
+    private Prng _chance;
+    private long _micros = 1_000_000;
+
+    public ChannelBench(ulong seed = 1, int window = Limits.ChannelWindowBytes, ServingLimits? limits = null)
+    {
+        _chance = new Prng(seed);
+        Shares = new ClientResources(limits ?? new ServingLimits(), this);
+        Port = new MultiplexPort(new FuzzStage(1).Members[0].Member, this, Shares) { WindowBytes = window };
+        Client = new SharedConnections(this, 0);
+        Client.Share();
+    }
+
+    public ClientResources Shares { get; }
+    public MultiplexPort Port { get; }
+    public SharedConnections Client { get; }
+    public List<Echo> Echoes { get; } = [];
+    public List<string> Lines { get; } = [];
+
+    /// <summary>Gets or sets the most bytes that a socket passes on in one turn.</summary>
+    public int SocketBytes { get; set; } = int.MaxValue;
+
+    /// <summary>Gets or sets whether sockets and echoes handle only random parts of their bytes.</summary>
+    public bool IsErratic { get; set; }
+
+    /// <summary>Gets the client's end of the newest connection.</summary>
+    public BenchSocket Socket => _sockets[^2];
+
+    public long NextWake => Instant.Never;
+
+    private Instant Now => new(_micros, 0);
+
+    public int Below(int bound) => (int)_chance.Below(bound);
+
+    public Caller Open(int bytes) => new(this, bytes);
+
+    public void Run(int turns, int micros = 1_000)
+    {
+        for (; turns > 0; turns--)
+        {
+            _micros += micros;
+            Client.BeginTurn(Now);
+            Port.BeginReading();
+            foreach (var socket in _sockets) socket.Read(IsErratic ? Below(SocketBytes) : SocketBytes);
+            if (IsErratic)
+                foreach (var echo in Echoes) echo.Connection.Reading |= Below(4) == 0;
+            Shares.Poll(Now);
+            Port.Poll(Now);
+            Client.Poll();
+        }
+    }
+
+    public void Until(Func<bool> isDone)
+    {
+        for (int turn = 0; turn < 100_000 && !isDone(); turn++) Run(1);
+        Assert.True(isDone());
+    }
+
+    public void AssertNothingIsHeld()
+    {
+        Run(5);
+        Assert.Empty(Echoes);
+        Assert.Equal((0, 0, 0), (Port.ConnectionCount, Shares.Memory.Connections, Shares.Memory.Input));
+        Assert.Equal((0, 0), (Port.Spare.Bytes, Client.Spare.Bytes));
+    }
+
+    public Connection Connect(string address, IConnectionOwner owner)
+    {
+        var (mine, theirs) = (new BenchSocket { Owner = owner, IsDialing = true }, new BenchSocket { RemoteAddress = "client:1" });
+        (mine.Other, theirs.Other) = (theirs, mine);
+        _sockets.AddRange([mine, theirs]);
+        theirs.Owner = Port.Accept(theirs);
+        theirs.Skipped = TypedFrames.MultiplexMagic.Length;
+        return mine;
+    }
+
+    public string Listen(string address, Func<Connection, IConnectionOwner?> accept) => throw new NotSupportedException();
+
+    public IConnectionOwner? Accept(Connection connection)
+    {
+        Echoes.Add(new Echo(this, connection));
+        return Echoes[^1];
+    }
+
+    public void Log(LogEvent kind, int level, string text) => Lines.Add(text);
+
+    public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access) => throw new NotSupportedException();
+
+    public void DisconnectAll(string reason) => throw new NotSupportedException();
+
+    public void Poll(Instant now) => throw new NotSupportedException();
+
+    public void WindowOpened() => throw new NotSupportedException();
+}
+
+/// <summary>The member's owner of a channel. It returns what it consumes, and may pause or leave input like a real frontend.</summary>
+internal sealed class Echo(ChannelBench bench, Connection channel) : IConnectionOwner
+{
+    public Connection Connection => channel;
+    public int Consumed { get; private set; }
+
+    /// <summary>Gets the most input that it was given at once.</summary>
+    public int MostInput { get; private set; }
+
+    public void OnConnected(Connection connection) => throw new NotSupportedException();
+
+    public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
+    {
+        int used = !channel.Reading ? 0 : bench.IsErratic ? bench.Below(bytes.Length + 1) : bytes.Length;
+        (Consumed, MostInput) = (Consumed + used, Math.Max(MostInput, bytes.Length));
+        channel.Output.Bytes(bytes[..used]);
+        channel.Flush();
+        if (used < bytes.Length && channel.Reading && bench.Below(2) == 0) channel.Again();
+        else if (used < bytes.Length) channel.Reading = false;
+        return used;
+    }
+
+    public void OnClosed(Connection connection, string reason) => Assert.True(bench.Echoes.Remove(this));
+
+    public void End(bool isOrderly)
+    {
+        bench.Echoes.Remove(this);
+        if (isOrderly) channel.Close();
+        else channel.Abort();
+    }
+}
+
+/// <summary>The client's owner of a channel. It sends a pattern of its own, and checks that exactly that comes back.</summary>
+internal sealed class Caller : IConnectionOwner
+{
+    private readonly byte[] _pattern;
+
+    public Caller(ChannelBench bench, int bytes)
+    {
+        int salt = bench.Below(251);
+        _pattern = new byte[bytes];
+        for (int i = 0; i < bytes; i++) _pattern[i] = (byte)((salt + i) % 251);
+        Connection = bench.Client.Connect("member:1", this);
+    }
+
+    public Connection Connection { get; }
+    public int Received { get; private set; }
+    public bool IsComplete => Received == _pattern.Length;
+    public bool IsClosed { get; private set; }
+
+    public void OnConnected(Connection connection)
+    {
+        connection.Output.Bytes([.. TypedFrames.Magic, .. _pattern]);
+        connection.Flush();
+    }
+
+    public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
+    {
+        Assert.False(IsClosed);
+        Assert.True(bytes.SequenceEqual(_pattern.AsSpan(Received, bytes.Length)));
+        Received += bytes.Length;
+        return bytes.Length;
+    }
+
+    public void OnClosed(Connection connection, string reason)
+    {
+        Assert.False(IsClosed);
+        IsClosed = true;
+    }
+}
+
+/// <summary>One end of a connection without kernel buffers: what the other end has not read stays unsent.</summary>
+internal sealed class BenchSocket : Connection
+{
+    private readonly ByteWriter _unread = new();
+    private bool _isClosing, _hasEnded, _isDue;
+
+    public BenchSocket Other { get; set; } = null!;
+    public bool IsDialing { get; set; }
+
+    /// <summary>Gets or sets the bytes of the prefix that are still to come, which the client port would consume.</summary>
+    public int Skipped { get; set; }
+
+    public override bool Reading { get; set; } = true;
+
+    public override void Flush() { }
+
+    public override void Again() => _isDue = true;
+
+    public override void Close() => (_isClosing, Owner) = (true, null);
+
+    public override void Abort()
+    {
+        (_hasEnded, Owner) = (true, null);
+        Output.Clear();
+    }
+
+    public void Reset()
+    {
+        var owner = Owner;
+        Abort();
+        owner?.OnClosed(this, "reset");
+    }
+
+    public void Read(int most)
+    {
+        if (IsDialing) Owner?.OnConnected(this);
+        IsDialing = false;
+        if (Other._hasEnded || (Other._isClosing && Other.Unsent == 0)) Reset();
+        int count = _isDue || !Reading ? 0 : Math.Min(most, Other.Unsent), skipped = Math.Min(Skipped, count);
+        if (Owner is null || (count == 0 && !_isDue)) return;
+        _unread.Bytes(Other.Output.Written[skipped..count]);
+        Other.Output.Consume(count);
+        (_isDue, Skipped) = (false, Skipped - skipped);
+        _unread.Consume(Owner.OnBytes(this, _unread.Written));
+    }
+}
+
+/// <summary>Takes over a connection and ignores its bytes. It reports only the end to the former owner.</summary>
+internal sealed class Discarding(IConnectionOwner? former = null) : IConnectionOwner
+{
+    public void OnConnected(Connection connection) => throw new NotSupportedException();
+
+    public int OnBytes(Connection connection, ReadOnlySpan<byte> bytes) => bytes.Length;
+
+    public void OnClosed(Connection connection, string reason) => former?.OnClosed(connection, reason);
+}

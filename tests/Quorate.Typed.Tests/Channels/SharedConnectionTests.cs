@@ -1,0 +1,190 @@
+using Quorate.Runtime.Memory;
+using Quorate.Typed.Tests.Fuzz;
+
+namespace Quorate.Typed.Tests.Channels;
+
+/// <summary>How the sessions of a client share connections to real members (partitions.md §3.2).</summary>
+public sealed class SharedConnectionTests
+{
+    private static readonly FuzzSettings s_eight = new() { Partitions = 8 };
+
+    [Fact]
+    public void All_sessions_use_the_first_connection_and_ping_in_one_packet()
+    {
+        var stage = SharingClient.Start(1, s_eight with { Frontend = new() { MaxClientCnxns = 1 } });
+        var client = new SharingClient(stage);
+        var before = client.Increment(0);
+        stage.Street.Run(1); // the answer is on its way while the connection changes
+        client.UseAll();
+        Assert.Equal((1, 1, 0), (before.Value, client.Dials, client.Disconnects));
+        Assert.Equal(10 * ClientMemory.ConnectionBytes, stage.Members[0].ClientMemory.Connections);
+
+        stage.Street.Run(2_000); // the first ping of the root was scheduled before the connection was shared
+        int packets = client.Packets;
+        stage.Street.Run(14_000); // beyond the handshake deadline
+        Assert.Equal((7, 0, 0), (client.Packets - packets, client.Disconnects, client.Losses));
+
+        foreach (var core in client.Cores.Values) core.Close();
+        stage.Street.Until(() => client.Door.Wires.Count == 0 && stage.Members[0].ClientMemory.Connections == 0);
+        Assert.Equal(0, stage.Members[0].Member.Sessions.ConnectionCount);
+    }
+
+    [Fact]
+    public void Several_addresses_of_one_member_share_its_connection()
+    {
+        var stage = SharingClient.Start(3, new() { Partitions = 16 });
+        var client = new SharingClient(stage, 1, "m1:2181", "alias1:2181", "alias2:2181", "alias3:2181");
+        client.UseAll();
+        Assert.True(client.Cores.Values.Select(static core => core.Server).Distinct().Count() > 3);
+        Assert.Equal((3, 0), (client.Door.Wires.Count, client.Disconnects));
+    }
+
+    [Fact]
+    public void A_load_balancer_is_dialed_again_for_partitions_that_its_first_member_lacks()
+    {
+        var stage = SharingClient.Start(3, new() { Partitions = 6, Replicas = 1 });
+        var client = new SharingClient(stage, 1, "alias1:2181");
+        int next = 0;
+        client.Resolve = address => address == "alias1:2181" ? $"m{1 + next++ % 3}:2181" : null;
+        client.UseAll();
+        Assert.Equal(3, client.Door.Wires.Count);
+    }
+
+    [Theory, InlineData(new byte[] { 1, 2, 3 }), InlineData(new byte[] { 1 }), InlineData(new byte[] { 2, 3 })]
+    public void Members_of_an_earlier_release_get_one_connection_per_session(byte[] old)
+    {
+        var stage = SharingClient.Start(3, s_eight with { OldMembers = old });
+        var client = new SharingClient(stage);
+        client.UseAll();
+        var byMember = client.Cores.Values.CountBy(static core => (byte)(core.Server[1] - '0'));
+        Assert.Equal(byMember.Sum(one => old.Contains(one.Key) ? one.Value : 1), client.Door.Wires.Count);
+        Increment[] all = [.. client.Cores.Keys.Select(partition => client.Increment(partition))];
+        stage.Street.Until(() => Array.TrueForAll(all, static one => one.Value == 1));
+    }
+
+    [Fact]
+    public void A_member_that_seemed_unable_to_multiplex_gets_one_connection_again()
+    {
+        var stage = SharingClient.Start(1, s_eight);
+        var client = new SharingClient(stage);
+        client.UseAll();
+        stage.Street.Cut(client.Door, stage.Members[0].Clients);
+        stage.Street.Until(() => client.Dials == 2);
+        stage.Members[0].Clients.Stopped = true;
+        stage.Street.Run(2);
+        stage.Street.Cut(client.Door, stage.Members[0].Clients); // closed after the prefix, as by an earlier release
+        stage.Street.Until(() => client.Door.Wires.Count == 9);
+
+        stage.Members[0].Clients.Stopped = false;
+        stage.Street.Until(() => client.IsServed && client.Door.Wires.Count == 1);
+        Assert.Equal(0, client.Losses);
+    }
+
+    [Fact]
+    public void A_silent_socket_is_closed_and_its_sessions_move()
+    {
+        var stage = SharingClient.Start(3, s_eight);
+        var client = new SharingClient(stage);
+        client.UseAll();
+        stage.Street.Hold(client.Door, stage.Members[0].Clients);
+        stage.Street.Run(7_000);
+        Assert.True(client.IsServed && client.Disconnects > 0);
+        Assert.Equal((2, 0), (client.Door.Wires.Count(static wire => wire.Owner is not null), client.Losses));
+    }
+
+    [Fact]
+    public void A_dead_socket_is_replaced_although_sessions_keep_trying_it()
+    {
+        var stage = SharingClient.Start(1, s_eight);
+        var client = new SharingClient(stage);
+        client.UseAll();
+        client.Door.Wires[0].Other!.Owner = new Discarding(); // as if a firewall had forgotten the connection
+        foreach (var core in client.Cores.Values) // so that the attempts overlap, and the connection always has a channel
+        {
+            core.CheckConnection();
+            stage.Street.Run(100);
+        }
+        stage.Street.Until(() => client.Dials == 2 && client.IsServed);
+        Assert.Equal(0, client.Losses);
+    }
+
+    [Fact]
+    public void A_partition_without_a_quorum_loses_only_its_own_session()
+    {
+        var stage = SharingClient.Start(3, new() { Partitions = 6, Replicas = 2 });
+        var client = new SharingClient(stage);
+        client.Resolve = static address => address == "m3:2181" ? null : address;
+        client.UseAll();
+        int[] failing = [.. stage.Members[2].Member.Groups!.All.Select(static p => p.Number)];
+        int[] healthy = [.. client.Cores.Keys.Except([0, .. failing])];
+        Assert.Equal((4, 2), (failing.Length, healthy.Length));
+        stage.Members[2].Peers.Stopped = stage.Members[2].Clients.Stopped = true;
+        foreach (int partition in failing)
+            for (int i = 0; i < 500; i++) client.Increment(partition, padding: 30); // more than a window
+
+        for (int round = 1; round <= 70; round++)
+        {
+            Increment[] writes = [.. healthy.Select(partition => client.Increment(partition))];
+            stage.Street.Run(100);
+            Assert.All(writes, write => Assert.Equal(round, write.Value));
+        }
+        Assert.Equal(failing.Length, client.Losses);
+    }
+
+    [Fact]
+    public void A_partition_resumes_while_another_one_is_still_silent()
+    {
+        var stage = SharingClient.Start(3, new() { Partitions = 6, Replicas = 2 });
+        var client = new SharingClient(stage, 1, "m1:2181");
+        client.Resolve = static address => address == "m2:2181" ? null : address;
+        client.UseAll();
+        client.Resolve = static address => address == "m1:2181" ? address : null;
+        stage.Street.Cut(client.Door, stage.Members[2].Clients);
+        var first = stage.Members[0];
+        int SharedWith(int member) =>
+            stage.Members[member].Member.Groups!.All.First(p => first.Member.Groups!.Find(p.Number) is not null).Number;
+        var (recovering, silent) = (SharedWith(1), SharedWith(2));
+        stage.Street.Until(() => client.Cores[silent] is { IsServed: true, Server: "m1:2181" });
+        foreach (var other in stage.Members[1..]) stage.Street.Hold(first.Peers, other.Peers);
+        stage.Street.Run(650);
+        client.Increment(silent);
+        stage.Street.Run(5);
+        var write = client.Increment(recovering);
+        stage.Street.Run(5);
+
+        stage.Street.Mend(first.Peers, stage.Members[1].Peers);
+        stage.Street.Until(() => write.Value == 1);
+        Assert.True(first.Member.Groups!.Find(silent)!.Sessions.IsSilent);
+    }
+
+    [Theory, InlineData(1UL, 16), InlineData(2UL, 200), InlineData(3UL, Limits.ChannelWindowBytes)]
+    public void Writes_take_effect_once_and_no_session_outlives_its_expiry_under_faults(ulong seed, int window)
+    {
+        var stage = SharingClient.Start(3, new() { Partitions = 4, WindowBytes = window, OldMembers = seed == 2 ? [3] : [] });
+        var (client, chance) = (new SharingClient(stage, seed), new Prng(seed));
+        client.UseAll();
+        var writes = client.Cores.Keys.ToDictionary(static partition => partition, static _ => new List<Increment>());
+        for (int step = 0; step < 400; step++)
+        {
+            int partition = client.Cores.Keys[(int)chance.Below(client.Cores.Count)];
+            writes[partition].Add(client.Increment(partition, (int)chance.Below(4)));
+            var member = stage.Members[(int)chance.Below(3)].Clients;
+            if (chance.Chance(0.05)) stage.Street.Cut(client.Door, member);
+            if (chance.Chance(0.01)) stage.Street.Hold(client.Door, member);
+            else if (chance.Chance(0.05)) stage.Street.Mend(client.Door, member);
+            stage.Street.Run(chance.Below(15));
+        }
+        foreach (var member in stage.Members) stage.Street.Mend(client.Door, member.Clients);
+        stage.Street.Until(() => writes.Values.All(static list => list.TrueForAll(static write => write.Value > 0)));
+        Assert.All(writes.Values, static list => Assert.Equal(Enumerable.Range(1, list.Count), list.Select(static w => (int)w.Value).Order()));
+        Assert.True(client.Disconnects > 10 && client.Losses == 0, $"{client.Disconnects} disconnects, {client.Losses} losses");
+
+        var sessions = client.Cores.ToDictionary(static core => core.Key, static core => core.Value.SessionId);
+        foreach (var member in stage.Members) stage.Street.Hold(client.Door, member.Clients);
+        stage.Street.Until(() => sessions.Any(one => stage.Members.Exists(m => !SessionsOf(m, one.Key).Knows(one.Value))));
+        Assert.Equal(sessions.Count, client.Losses);
+    }
+
+    private static Runtime.Sessions.SessionHost SessionsOf(FuzzedMember member, int partition) =>
+        partition == 0 ? member.Member.Sessions : member.Member.Groups!.Find(partition)!.Sessions;
+}
