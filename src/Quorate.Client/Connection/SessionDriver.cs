@@ -17,7 +17,7 @@ internal sealed class SessionDriver : ILoopClient
     private readonly ConcurrentQueue<Action> _posted = new();
     private readonly List<PartitionSession> _sessions = [];
 
-    /// <summary>The sessions that have had no turn yet. Guarded by itself, together with changes of <see cref="_loop"/> and the end.</summary>
+    /// <summary>The sessions that have had no turn yet. Its lock also guards joining the loop and ending.</summary>
     private readonly List<PartitionSession> _joining = [];
 
     private ClientLoop? _loop;

@@ -61,13 +61,10 @@ public sealed class SharedConnectionTests
         while (member.Metrics.Connections != 2) await Task.Delay(10, limit.Token);
 
         await File.WriteAllTextAsync(users, ann, limit.Token);
-        foreach (var map in Maps(byCertificate))
+        await Task.WhenAll(Maps(byCertificate).Select(map => Assert.ThrowsAsync<QuorateNotAllowedException>(async () =>
         {
-            await Assert.ThrowsAsync<QuorateNotAllowedException>(async () =>
-            {
-                while (await map.CountAsync(limit.Token) == 1) await Task.Delay(20, limit.Token);
-            });
-        }
+            while (await map.CountAsync(limit.Token) == 1) await Task.Delay(20, limit.Token);
+        })));
         foreach (var map in Maps(byPassword)) Assert.Equal(1, await map.CountAsync(limit.Token));
 
         await byPassword.DisposeAsync();

@@ -176,7 +176,7 @@ public sealed class SharedConnectionTests
         }
         foreach (var member in stage.Members) stage.Street.Mend(client.Door, member.Clients);
         stage.Street.Until(() => writes.Values.All(static list => list.TrueForAll(static write => write.Value > 0)));
-        Assert.All(writes.Values, static list => Assert.Equal(Enumerable.Range(1, list.Count), list.Select(static w => (int)w.Value).Order()));
+        foreach (var list in writes.Values) Assert.Equal(Enumerable.Range(1, list.Count), list.Select(static w => (int)w.Value).Order());
         Assert.True(client.Disconnects > 10 && client.Losses == 0, $"{client.Disconnects} disconnects, {client.Losses} losses");
 
         var sessions = client.Cores.ToDictionary(static core => core.Key, static core => core.Value.SessionId);

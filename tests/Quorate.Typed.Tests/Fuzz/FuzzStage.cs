@@ -211,7 +211,10 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
             (GossipWire.Magic.ToArray(), new GossipFrontend(member, typed.Gate, face.Shares)),
         ];
         if (!_settings.OldMembers.Contains(member.Options.Self.Value))
-            others.Add(([.. TypedFrames.MultiplexMagic], new MultiplexPort(member, typed, _shares) { WindowBytes = _settings.WindowBytes }));
+        {
+            var port = new MultiplexPort(member, typed, _shares) { WindowBytes = _settings.WindowBytes };
+            others.Add(([.. TypedFrames.MultiplexMagic], port));
+        }
         return new ClientPort(face, sessions, [.. others]);
     }
 
