@@ -264,12 +264,28 @@ internal sealed class ClientConnection : Connection
         IsConnecting = false;
     }
 
+    /// <summary>Keeps unsent bulk data out of the kernel, where a Ping could not overtake it (TCP_NOTSENT_LOWAT).</summary>
+    private static void LimitUnsent(Socket socket)
+    {
+        const int NotSentLowWater = 25, Bytes = 128 * 1024;
+        if (!OperatingSystem.IsLinux()) return;
+        try
+        {
+            socket.SetRawSocketOption((int)SocketOptionLevel.Tcp, NotSentLowWater, BitConverter.GetBytes(Bytes));
+        }
+        catch (SocketException)
+        {
+            return; // some sandboxes lack the option, and the connection works without it
+        }
+    }
+
     private void TryNextAddress()
     {
         while (++_candidate < _candidates.Length)
         {
             var endPoint = _candidates[_candidate];
             Socket = new Socket(endPoint.AddressFamily, SocketType.Stream, ProtocolType.Tcp) { Blocking = false, NoDelay = true };
+            LimitUnsent(Socket);
             try
             {
                 IsConnecting = true;

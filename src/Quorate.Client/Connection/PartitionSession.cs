@@ -33,7 +33,7 @@ internal sealed class PartitionSession
     {
         (_log, _driver) = (log, driver);
         Partition = settings.Partition;
-        Core = new ClientCore(driver.Network, settings, log);
+        Core = new ClientCore(driver.Network, settings, log) { OnBroken = Fail };
         if (driver.TryAdd(this)) return;
         Core.Close();
         End();
@@ -168,7 +168,14 @@ internal sealed class PartitionSession
 
     private void End()
     {
-        Core.Stop(); // from here on other threads may use the core, so it must not hold a channel
+        try
+        {
+            Core.Stop(); // from here on other threads may use the core, so it must not hold a channel
+        }
+        catch (Exception broken)
+        {
+            Fail(broken);
+        }
         lock (_ending)
         {
             _hasEnded = true;

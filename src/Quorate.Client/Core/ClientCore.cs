@@ -12,6 +12,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     private readonly SessionChannel _channel;
     private readonly MemberDialer _dialer;
     private readonly MemberSession _session;
+    private bool _isBroken;
     private readonly CallTimeouts _timeouts;
     private readonly PendingReads _reads = new();
     private readonly AddressQuery? _addresses;
@@ -47,6 +48,9 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
 
     /// <summary>Gets the monotonic time, in microseconds, by which <see cref="Poll"/> must be called. Input resets it to 0.</summary>
     public long NextWake { get; private set; }
+
+    /// <summary>Gets the handler for an exception during input. It keeps the exception from the other sessions of the connection.</summary>
+    public Action<Exception>? OnBroken { get; init; }
 
     public bool IsServed => _channel.IsServed;
     public bool IsOutputFull => IsServed && !_channel.HasCapacity;
@@ -119,6 +123,20 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     int IConnectionOwner.OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
         NextWake = 0;
+        try
+        {
+            return _isBroken ? bytes.Length : ReceiveFrames(connection, bytes);
+        }
+        catch (Exception broken) when (OnBroken is not null)
+        {
+            _isBroken = true;
+            OnBroken(broken);
+            return bytes.Length;
+        }
+    }
+
+    private int ReceiveFrames(Connection connection, ReadOnlySpan<byte> bytes)
+    {
         int used = 0;
         while (connection == _channel.Connection)
         {

@@ -38,7 +38,7 @@ internal sealed class MemberSession(
 
     private long _timeoutMicros = settings.SessionTimeoutMicros;
     private ulong _passwordLow, _passwordHigh;
-    private bool _isLost, _isEndConfirmed, _isPingPending;
+    private bool _isLost, _isEndConfirmed, _isPingPending, _hasLeftPlain;
 
     /// <summary>The time at which the last answered ping or Hello was sent. The leader heard of the session after that.</summary>
     private long _confirmedAt;
@@ -196,7 +196,7 @@ internal sealed class MemberSession(
         }
         string addresses = r.Text();
         ulong cluster = ClusterIds.Read(ref r);
-        byte member = r.AtEnd ? (byte)0 : r.Byte();
+        bool canMultiplex = !r.AtEnd && r.Byte() != 0;
         if (r.Failed || timeout <= 0 || session == 0) return false;
         if (TryLeaveOtherCluster(cluster, result, zxid, addresses)) return true;
         if (Id != 0 && session != Id) return false;
@@ -212,8 +212,9 @@ internal sealed class MemberSession(
             return true;
         }
         LearnAddresses(addresses, cluster);
-        dialer.Shared?.OnWelcome(channel, dialer.Server, new MemberIdentity(cluster, member));
-        return BeginServing(answers, lastApplied);
+        if (!BeginServing(answers, lastApplied)) return false;
+        if (channel.Connection is not (null or ChannelConnection)) OnPlainWelcome(canMultiplex);
+        return true;
     }
 
     public bool ReceiveClosing(ref ByteReader r)
@@ -238,7 +239,7 @@ internal sealed class MemberSession(
     public bool ReceivePong(ref ByteReader r)
     {
         if (r.Int64() != _pingNumber || !_isPingPending) return r.Ok;
-        _isPingPending = false;
+        _isPingPending = _hasLeftPlain = false;
         dialer.Failures = 0;
         _confirmedAt = _pingSentAt;
         (_pingAt, _responseDeadline) = (NextPing, Instant.Never);
@@ -282,6 +283,19 @@ internal sealed class MemberSession(
         log.Log(LogEvent.ClientConnected, 1, $"connected to {dialer.Server}, session 0x{Id:x}, timeout {millis} ms");
         owner.OnServing();
         return true;
+    }
+
+    /// <summary>
+    /// Leaves a plain connection that a partition does not need. It does so only once until a ping is answered, because a load balancer
+    /// may alternate between old and new members. The root keeps its connection (partitions.md §3.2).
+    /// </summary>
+    private void OnPlainWelcome(bool canMultiplex)
+    {
+        if (dialer.Shared is not { } shared) return;
+        shared.OnPlainWelcome(dialer.Server, canMultiplex);
+        if (!canMultiplex || IsRoot || _hasLeftPlain) return;
+        _hasLeftPlain = true;
+        Disconnect("the member can share one connection among all sessions");
     }
 
     private void OnHandshakeRefused(HandshakeResult result, string reason)

@@ -10,11 +10,11 @@ internal sealed class SharedConnection : Multiplexer
     /// <summary>The channels whose owners have not received OnConnected.</summary>
     private readonly List<ChannelConnection> _waiting = [];
 
-    /// <summary>The channels that were requested since the member last sent anything, with the time of the request.</summary>
-    private readonly List<(ChannelConnection Channel, long Since)> _unanswered = [];
+    /// <summary>The channels that the last turn opened. Their time starts later, because the thread may stall before it sends.</summary>
+    private readonly List<ChannelConnection> _opened = [];
 
-    /// <summary>The channel of the session whose plain connection this was, or null if it was dialed.</summary>
-    private ChannelConnection? _adopted;
+    /// <summary>The channels that were opened since the member last sent anything, with the time from which it could respond.</summary>
+    private readonly List<(ChannelConnection Channel, long Since)> _unanswered = [];
 
     private string _dialed = "";
     private bool _hasSentPrefix;
@@ -32,25 +32,13 @@ internal sealed class SharedConnection : Multiplexer
     /// <summary>Gets whether this is an unfinished attempt to reach another member at an address that is connected already.</summary>
     public bool IsExtra { get; private set; }
 
-    public bool HasWork => (HasOutput && Socket.Unsent < MaxSocketBytes) || ChannelCount + _waiting.Count == 0;
+    public bool HasWork => (HasOutput && Socket.Unsent < MaxSocketBytes) || _opened.Count > 0 || ChannelCount + _waiting.Count == 0;
 
     public static SharedConnection Dial(SharedConnections all, INetwork network, string address, bool isExtra)
     {
         var connection = new SharedConnection(all) { _dialed = address, IsExtra = isExtra };
         if (!isExtra) connection.Addresses.Add(address);
         connection.Socket = network.Connect(address, connection);
-        return connection;
-    }
-
-    /// <summary>Takes over the plain connection of a session, which continues in <paramref name="channel"/>.</summary>
-    public static SharedConnection Adopt(SharedConnections all, Connection socket, MemberIdentity member, out ChannelConnection channel)
-    {
-        var connection = new SharedConnection(all) { Socket = socket, Member = member };
-        channel = new ChannelConnection { RemoteAddress = socket.RemoteAddress, Owner = socket.Owner };
-        connection._adopted = connection.Add(channel, 0);
-        socket.Owner = connection;
-        TypedFrames.End(socket.Output, TypedFrames.Begin(socket.Output, (byte)ClientFrame.Multiplex));
-        socket.Flush();
         return connection;
     }
 
@@ -61,7 +49,7 @@ internal sealed class SharedConnection : Multiplexer
     {
         var channel = new ChannelConnection { RemoteAddress = address, Owner = owner };
         _waiting.Add(channel);
-        _unanswered.Add((channel, _all.Now));
+        if (!IsReady) _unanswered.Add((channel, _all.Now));
         return channel;
     }
 
@@ -69,7 +57,6 @@ internal sealed class SharedConnection : Multiplexer
     public void HandOver(SharedConnection other)
     {
         other._waiting.AddRange(_waiting);
-        other._unanswered.AddRange(_unanswered);
         _waiting.Clear();
         Fail("");
     }
@@ -77,6 +64,8 @@ internal sealed class SharedConnection : Multiplexer
     public void Poll()
     {
         if (IsClosed) return;
+        foreach (var channel in _opened) _unanswered.Add((channel, _all.Now));
+        _opened.Clear();
         if (IsSilent())
         {
             Fail("the member stopped responding");
@@ -86,6 +75,7 @@ internal sealed class SharedConnection : Multiplexer
         if (IsReady)
         {
             foreach (var channel in _waiting) Add(channel).Owner!.OnConnected(channel);
+            _opened.AddRange(_waiting);
             _waiting.Clear();
             Send(MaxSocketBytes);
         }
@@ -102,6 +92,7 @@ internal sealed class SharedConnection : Multiplexer
     public override int OnBytes(Connection connection, ReadOnlySpan<byte> bytes)
     {
         int used = IsReady ? 0 : ReceiveUntilReady(bytes);
+        _opened.Clear();
         _unanswered.Clear();
         return IsClosed ? bytes.Length : IsReady ? used + Receive(bytes[used..]) : used;
     }
@@ -135,20 +126,14 @@ internal sealed class SharedConnection : Multiplexer
         return false;
     }
 
-    /// <summary>Passes the frames of the adopted session on, up to the member's confirmation. Returns the bytes consumed.</summary>
+    /// <summary>Reads the member's confirmation. Returns the bytes consumed.</summary>
     private int ReceiveUntilReady(ReadOnlySpan<byte> bytes)
     {
-        int used = 0;
-        while (!IsReady && !IsClosed)
-        {
-            var frame = TypedFrames.Next(bytes[used..], out bool broken);
-            if (frame.IsEmpty && !broken) break;
-            if (!broken && (MemberFrame)frame[0] == MemberFrame.Multiplexed) ReceiveConfirmation(new ByteReader(frame[1..]));
-            else if (!broken && _adopted is not null) _adopted.Receive(bytes.Slice(used, sizeof(int) + frame.Length));
-            else OnClosed(Socket, ClientLimits.NotQuorate);
-            used += sizeof(int) + frame.Length;
-        }
-        return used;
+        var frame = TypedFrames.Next(bytes, out bool broken);
+        if (frame.IsEmpty && !broken) return 0;
+        if (!broken && (MemberFrame)frame[0] == MemberFrame.Multiplexed) ReceiveConfirmation(new ByteReader(frame[1..]));
+        else OnClosed(Socket, ClientLimits.NotQuorate);
+        return sizeof(int) + frame.Length;
     }
 
     private void ReceiveConfirmation(ByteReader r)
@@ -161,7 +146,6 @@ internal sealed class SharedConnection : Multiplexer
             return;
         }
         (Window, Member, IsExtra) = (window, member, false);
-        if (_adopted is null) _all.OnIdentified(this, _dialed);
-        else _adopted.Flush();
+        _all.OnIdentified(this, _dialed);
     }
 }

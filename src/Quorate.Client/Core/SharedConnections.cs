@@ -15,15 +15,14 @@ internal sealed class SharedConnections(INetwork network, int pingSlot) : INetwo
     public const int PingSlots = 32;
 
     private const int MaxPlainAddresses = 256;
+    private const long TrimMicros = 1_000_000;
 
     private readonly List<SharedConnection> _connections = [];
 
     /// <summary>The addresses whose members seem unable to multiplex. A Welcome that says otherwise removes the address.</summary>
     private readonly List<string> _plainAddresses = [];
 
-    /// <summary>The sessions that use a plain connection to a member that can multiplex.</summary>
-    private readonly List<(SessionChannel Session, Connection Socket, string Address, MemberIdentity Member)> _shareable = [];
-
+    private long _nextTrim;
     private bool _isSharing;
 
     /// <summary>Gets whether <see cref="Poll"/> must be called again without waiting. Valid after the sockets have sent.</summary>
@@ -40,9 +39,11 @@ internal sealed class SharedConnections(INetwork network, int pingSlot) : INetwo
     /// <summary>Connects waiting channels, moves their output to the sockets, and closes unused and silent connections.</summary>
     public void Poll()
     {
-        ShareSockets();
         foreach (var connection in _connections) connection.Poll();
         _connections.RemoveAll(static connection => connection.IsClosed);
+        if (Now < _nextTrim) return;
+        _nextTrim = Now + TrimMicros;
+        foreach (var connection in _connections) connection.Trim();
     }
 
     public Connection Connect(string address, IConnectionOwner owner) => Connect(address, owner, dialsAgain: false);
@@ -53,7 +54,6 @@ internal sealed class SharedConnections(INetwork network, int pingSlot) : INetwo
     /// <param name="dialsAgain">Whether to dial an address that is connected already, because it may lead to several members.</param>
     public Connection Connect(string address, IConnectionOwner owner, bool dialsAgain)
     {
-        ShareSockets();
         var connection = _connections.Find(one => !one.IsClosed && one.Addresses.Contains(address));
         if (connection is null && (!_isSharing || _plainAddresses.Contains(address))) return network.Connect(address, owner);
         bool isExtra = dialsAgain && connection is { IsReady: true } && !_connections.Exists(static one => one.IsExtra);
@@ -67,14 +67,11 @@ internal sealed class SharedConnections(INetwork network, int pingSlot) : INetwo
     /// <summary>Returns the last time, up to <paramref name="latest"/>, at which all sessions of this client ping together.</summary>
     public long AlignPing(long latest, long interval) => latest - (latest + interval * pingSlot / PingSlots) % interval;
 
-    /// <summary>Records what a session's Welcome says about its member. The member id is 0 if the member cannot multiplex.</summary>
-    public void OnWelcome(SessionChannel session, string address, MemberIdentity member)
+    /// <summary>Records what the Welcome on a plain connection says about its member.</summary>
+    public void OnPlainWelcome(string address, bool canMultiplex)
     {
-        if (session.Connection is ChannelConnection) return;
-        _shareable.RemoveAll(one => one.Session == session);
-        _plainAddresses.Remove(address);
-        if (member.Member == 0) OnCannotMultiplex(address);
-        else _shareable.Add((session, session.Connection!, address, member));
+        if (canMultiplex) _plainAddresses.Remove(address);
+        else OnCannotMultiplex(address);
     }
 
     internal void OnCannotMultiplex(string address)
@@ -97,29 +94,4 @@ internal sealed class SharedConnections(INetwork network, int pingSlot) : INetwo
         foreach (var other in _connections) other.Addresses.Remove(address);
         connection.Addresses.Add(address);
     }
-
-    /// <summary>Multiplexes the plain connections in place. A session that duplicates a shared connection must connect again.</summary>
-    private void ShareSockets()
-    {
-        if (!_isSharing || _shareable.Count == 0) return;
-        foreach (var (session, socket, address, member) in _shareable)
-        {
-            if (session.Connection != socket || !session.IsServed) continue;
-            var owner = socket.Owner!;
-            if (FindMember(member) is { } existing)
-            {
-                Assign(address, existing);
-                socket.Abort();
-                owner.OnClosed(socket, "the client already has another connection to this member");
-                continue;
-            }
-            var connection = SharedConnection.Adopt(this, socket, member, out var channel);
-            _connections.Add(connection);
-            Assign(address, connection);
-            session.Connection = channel;
-        }
-        _shareable.Clear();
-    }
-
-    private SharedConnection? FindMember(MemberIdentity member) => _connections.Find(one => one.LeadsTo(member));
 }

@@ -42,7 +42,10 @@ internal sealed class MultiplexPort : IFrontend
     public IConnectionOwner? Accept(Connection connection)
     {
         var client = new MultiplexedConnection(this, connection);
-        return Shares.Admit(client) ? Begin(client) : null;
+        if (!Shares.Admit(client)) return null;
+        client.Node = _all.AddLast(client);
+        client.Greet();
+        return client;
     }
 
     public void BeginReading()
@@ -74,16 +77,6 @@ internal sealed class MultiplexPort : IFrontend
 
     public void WindowOpened() { } // each channel waits for the window of its partition
 
-    /// <summary>Takes over an admitted socket, whose session continues in the returned channel.</summary>
-    internal ChannelConnection Adopt(Connection socket, IConnectionOwner owner)
-    {
-        Shares.Memory.AddChannel();
-        var client = Begin(new MultiplexedConnection(this, socket));
-        (socket.Owner, socket.Reading) = (client, true);
-        socket.Again(); // for the channel frames that have already arrived
-        return client.Adopt(owner);
-    }
-
     /// <summary>Finds the frontend for the first bytes of a channel, or returns null if channels cannot carry that protocol.</summary>
     internal IFrontend? Route(ReadOnlySpan<byte> first) => first.StartsWith(TypedFrames.Magic) ? _root
         : first.StartsWith(TypedFrames.PartitionMagic) && first.Length == ClientPort.PrefixBytes + _partitions.HeadBytes ? _partitions
@@ -101,13 +94,6 @@ internal sealed class MultiplexPort : IFrontend
     {
         _all.Remove(client.Node!);
         Shares.Forget(client);
-    }
-
-    private MultiplexedConnection Begin(MultiplexedConnection client)
-    {
-        client.Node = _all.AddLast(client);
-        client.Greet();
-        return client;
     }
 
     private void CheckAll(long now)

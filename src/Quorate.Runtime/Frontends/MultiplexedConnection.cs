@@ -10,13 +10,23 @@ namespace Quorate.Runtime.Frontends;
 /// </summary>
 internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
 {
+    /// <summary>The channels that a connection may have before its first session, if maxClientCnxns is set.</summary>
+    internal const int MaxChannelsBeforeSession = 8;
+
+    /// <summary>The input that is kept for a channel whose Hello has not been accepted. It suffices for Login and Hello.</summary>
+    internal const int MaxFreshBytes = 8 * 1024;
+
+    /// <summary>The channels that a connection may open in a turn whose budget is used up, because other frames wait behind them.</summary>
+    internal const int MinOpensPerTurn = 8;
+
     private readonly MultiplexPort _port;
     private readonly ClientResources _shares;
 
-    /// <summary>The input that waits for the next turn, the output that is older than one check, and the charge for both.</summary>
+    /// <summary>The input that waits for the next turn, old output that no session accounts for, and the charge for both.</summary>
     private int _unhandled, _stalled, _charged;
 
     private long _writtenAtCheck, _microsWithoutSession;
+    private bool _hasHadSession;
 
     public MultiplexedConnection(MultiplexPort port, Connection socket) : base(isMember: true, port.Spare)
     {
@@ -62,13 +72,6 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
         Socket.Flush();
     }
 
-    internal ChannelConnection Adopt(IConnectionOwner owner)
-    {
-        var channel = NewChannel(0);
-        channel.Owner = owner;
-        return channel;
-    }
-
     /// <summary>Moves output to the socket. Returns whether anything was moved.</summary>
     internal bool SendOutput()
     {
@@ -84,7 +87,10 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
     internal void Check()
     {
         Trim();
-        _stalled = (int)Math.Max(0, _writtenAtCheck - Sent);
+        long stalled = _writtenAtCheck - Sent;
+        foreach (var channel in Channels)
+            if (!channel.IsClosing) stalled -= channel.InSocket; // counted as the unread output of its session
+        _stalled = (int)Math.Max(0, stalled);
         _writtenAtCheck = Written;
         Charge();
         _microsWithoutSession = HasSession() ? 0 : _microsWithoutSession + MultiplexPort.CheckMicros;
@@ -93,17 +99,24 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
 
     internal override bool TryHold(ChannelConnection channel, int bytes)
     {
-        if (_shares.Memory.HoldInput(ref channel.Charged, bytes)) return true;
-        Log(2, ClientMemory.InputFull);
+        if (channel.IsClosing && bytes > 0) bytes += ClientMemory.ConnectionBytes; // its owner no longer pays for it
+        bool isEarly = bytes > MaxFreshBytes && channel.Owner is IAdmittedClient { IsFresh: true };
+        bool isPaused = !channel.Reading && !channel.IsClosing;
+        if (!isEarly && _shares.Memory.HoldInput(ref channel.Charged, bytes, isPaused)) return true;
+        string reason = isEarly ? ClosingReasons.NotQuorate : ClientMemory.InputFull;
+        Log(2, reason, isEarly ? ": it sent too much on a channel before its handshake" : "");
         SendClose(channel);
-        channel.Fail(ClientMemory.InputFull);
+        channel.Fail(reason);
         return false;
     }
+
+    protected override bool MayOpen(int opened) => opened < MinOpensPerTurn || (opened < MaxOpensPerTurn && !_shares.Turns.IsOver);
 
     protected override void OnWork() => _port.Activate(this);
 
     protected override void OnOpen(int id, ReadOnlySpan<byte> first)
     {
+        _shares.Turns.Spend(ClientMemory.ConnectionBytes);
         if (_port.Route(first) is not { } frontend)
         {
             Disconnect(2, ClosingReasons.NotQuorate, ": it opened a channel with " + ClientAddress.DescribeBytes(first));
@@ -113,6 +126,11 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
         {
             Log(2, ClosingReasons.TooManyChannels, string.Create(CultureInfo.InvariantCulture, $": the limit is {_port.MaxChannels}"));
             Write(ChannelFrame.Close, id, 0);
+            return;
+        }
+        if (_shares.Limits.MaxClientCnxns > 0 && ChannelCount >= MaxChannelsBeforeSession && !_hasHadSession && !HasSession())
+        {
+            Write(ChannelFrame.Close, id, 0); // not logged: a client with many partitions gets here, and tries again
             return;
         }
         Write(ChannelFrame.Credit, id, 0); // shows that the socket works, even if the partition is silent
@@ -141,7 +159,7 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
     private bool HasSession()
     {
         foreach (var channel in Channels)
-            if (channel.Owner is IAdmittedClient { IsFresh: false }) return true;
+            if (channel.Owner is IAdmittedClient { IsFresh: false }) return _hasHadSession = true;
         return false;
     }
 

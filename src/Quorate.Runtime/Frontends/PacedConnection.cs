@@ -56,7 +56,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     private const int UnknownCost = 64 * 1024;
 
     private protected readonly ClientResources _shares = shares;
-    private protected Connection _connection = connection;
+    private protected readonly Connection _connection = connection;
     private protected readonly ISessions _sessions = sessions;
     private protected Stage _stage;
     private protected Hold _hold;
@@ -119,16 +119,6 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     public abstract void OnClosed(Connection connection, string reason);
 
     public void OnConnected(Connection connection) { }
-
-    /// <summary>Passes the socket and its admission to a multiplexer, and continues in a channel (partitions.md §3.1).</summary>
-    private protected void MoveToChannel()
-    {
-        HoldInput(0);
-        _connection = _shares.Multiplexing!.Adopt(_connection, this);
-        _connection.Reading = _hold == Hold.None;
-        _connection.Again(); // the socket may have owed this call
-        _left = _unread = 0;
-    }
 
     // ---- Closing
 

@@ -69,11 +69,12 @@ internal sealed class ClientMemory(MemoryLimits limits)
     /// <summary>Changes how many bytes of unhandled or waiting requests are charged to one holder.</summary>
     /// <param name="held">The holder's current charge, which is updated.</param>
     /// <param name="bytes">The new charge; 0 when the connection closes.</param>
+    /// <param name="isPaused">The holder is a paused channel. It may wait long, so it leaves half of the budget to others.</param>
     /// <returns><see langword="false"/> if it may not grow that much. The charge is then unchanged.</returns>
-    public bool HoldInput(ref int held, int bytes)
+    public bool HoldInput(ref int held, int bytes, bool isPaused = false)
     {
         if (bytes <= PrepaidInputBytes) bytes = 0;
-        long limit = bytes <= ModestBytes ? limits.Input + limits.Input / 4 : limits.Input;
+        long limit = bytes <= ModestBytes ? limits.Input + limits.Input / 4 : isPaused ? limits.Input / 2 : limits.Input;
         if (bytes > held && Input + bytes - held > limit) return false;
         Input += bytes - held;
         held = bytes;
@@ -88,9 +89,6 @@ internal sealed class ClientMemory(MemoryLimits limits)
         Connections += bytes;
         return true;
     }
-
-    /// <summary>Charges the channel in which an admitted connection continues. It cannot be refused.</summary>
-    public void AddChannel() => Connections += ConnectionBytes;
 
     public void RemoveConnection(bool isSecure) => Connections -= CostOf(isSecure);
 

@@ -21,7 +21,6 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
 
     private readonly Queue<long> _pings = new();
     private long _confirmedInHello;
-    private bool _movesToChannel;
     private ConnectionCommands _commands = null!;
     private ConnectionReads _reads = null!;
 
@@ -92,13 +91,6 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         _reads.AnswerWaiting();
         int used = 0;
         while (_stage < Stage.Ending && HandleNextFrame(bytes[used..], out int consumed)) used += consumed;
-        if (_movesToChannel)
-        {
-            _movesToChannel = _turnGranted = false;
-            Frontend.Metrics.Connections--; // the socket now counts as a multiplexed connection
-            MoveToChannel();
-            return used;
-        }
         if (_stage == Stage.Handshaking && used < bytes.Length) Pause(Hold.Handshake);
         if (Access.MustPause(bytes.Length - used)) Pause(Hold.Handshake);
         HoldInput(bytes.Length - used);
@@ -111,7 +103,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
     private bool HandleNextFrame(ReadOnlySpan<byte> bytes, out int consumed)
     {
         consumed = 0;
-        if (_stage == Stage.Handshaking || Access.IsLoggingIn || _movesToChannel) return false;
+        if (_stage == Stage.Handshaking || Access.IsLoggingIn) return false;
         var frame = TypedFrames.Next(bytes, out bool broken);
         if (_stage == Stage.Fresh && bytes.Length >= 4 && BinaryPrimitives.ReadInt32LittleEndian(bytes) > MaxHelloBytes) broken = true;
         if (broken) Reject(ClosingReasons.NotQuorate, ": it sent " + ClientAddress.DescribeBytes(bytes));
@@ -151,7 +143,6 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
             ClientFrame.Ask or ClientFrame.Watch or ClientFrame.Unwatch or ClientFrame.Follow => _reads.Handle(frame),
             ClientFrame.Ping => HandlePing(ref r),
             ClientFrame.Bye => HandleBye(ref r),
-            ClientFrame.Multiplex => _movesToChannel = r.AtEnd && !IsChannel && _shares.Multiplexing is not null,
             _ => false,
         };
     }

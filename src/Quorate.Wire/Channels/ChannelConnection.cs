@@ -59,7 +59,8 @@ internal sealed class ChannelConnection : Connection
         }
     }
 
-    private int InSocket => Multiplexer is { } multiplexer ? (int)Math.Clamp(_end - multiplexer.Sent, 0, _inSocket) : 0;
+    /// <summary>Gets the bytes that may still be in the socket's buffer.</summary>
+    public int InSocket => Multiplexer is { } multiplexer ? (int)Math.Clamp(_end - multiplexer.Sent, 0, _inSocket) : 0;
 
     public override void Flush()
     {

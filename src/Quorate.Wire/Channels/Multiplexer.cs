@@ -20,6 +20,9 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
     /// <summary>The number of channels that one turn opens, because each costs far more than its frame.</summary>
     public const int MaxOpensPerTurn = 256;
 
+    /// <summary>An idle channel sends up to this much, such as a Ping, ahead of the channels that wait.</summary>
+    public const int UrgentBytes = 256;
+
     private const int HeaderBytes = 9;
 
     private readonly Dictionary<int, ChannelConnection> _byId = [];
@@ -94,7 +97,8 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
     internal void Enqueue(ChannelConnection channel)
     {
         if (channel.SendNode.List is not null || CreditOf(channel) == 0) return;
-        _sending.AddLast(channel.SendNode);
+        if (channel is { Id: >= 0, Pending.Length: <= UrgentBytes, InSocket: 0 }) _sending.AddFirst(channel.SendNode);
+        else _sending.AddLast(channel.SendNode);
         OnWork();
     }
 
@@ -142,6 +146,9 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
 
     /// <summary>Called when <see cref="Send"/> or <see cref="DeliverDue"/> has new work.</summary>
     protected virtual void OnWork() { }
+
+    /// <summary>Determines whether this turn may open another channel, after it has opened the specified number.</summary>
+    protected virtual bool MayOpen(int opened) => true;
 
     /// <summary>Handles <see cref="ChannelFrame.Open"/> at a member.</summary>
     protected virtual void OnOpen(int id, ReadOnlySpan<byte> first) { }
@@ -192,7 +199,7 @@ internal abstract class Multiplexer(bool isMember, SpareBuffers spare) : IConnec
             int id = r.Int32(), value = r.Int32();
             var first = kind == ChannelFrame.Open && value is > 0 and <= MaxOpenBytes ? r.Bytes(value) : [];
             if (r.Failed) break;
-            if (kind == ChannelFrame.Open && ++opens > MaxOpensPerTurn)
+            if (kind == ChannelFrame.Open && !MayOpen(opens++))
             {
                 Socket.Again();
                 break;

@@ -103,12 +103,6 @@ internal enum ClientFrame : byte
     /// with <see cref="HandshakeResult.NotAllowed"/>.
     /// </summary>
     Login = 9,
-
-    /// <summary>
-    /// No fields. Turns this connection into a multiplexed one, in which the session continues as channel 0. The client sends only
-    /// <see cref="ChannelFrame"/> after it. It requires a <see cref="MemberFrame.Welcome"/> with a member id.
-    /// </summary>
-    Multiplex = 10,
 }
 
 /// <summary>The frames that a member sends.</summary>

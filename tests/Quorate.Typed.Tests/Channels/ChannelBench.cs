@@ -33,6 +33,9 @@ internal sealed class ChannelBench : INetwork, IFrontend, IEventLog
     /// <summary>Gets or sets whether sockets and echoes handle only random parts of their bytes.</summary>
     public bool IsErratic { get; set; }
 
+    /// <summary>Gets or sets whether new echoes count as sessions.</summary>
+    public bool OpensSessions { get; set; } = true;
+
     /// <summary>Gets the client's end of the newest connection.</summary>
     public BenchSocket Socket => _sockets[^2];
 
@@ -104,8 +107,11 @@ internal sealed class ChannelBench : INetwork, IFrontend, IEventLog
 }
 
 /// <summary>The member's owner of a channel. It returns what it consumes, and may pause or leave input like a real frontend.</summary>
-internal sealed class Echo(ChannelBench bench, Connection channel) : IConnectionOwner
+internal sealed class Echo(ChannelBench bench, Connection channel) : IConnectionOwner, IAdmittedClient
 {
+    public string Address => "client";
+    public bool IsSecure => false;
+    public bool IsFresh { get; set; } = !bench.OpensSessions;
     public Connection Connection => channel;
     public int Consumed { get; private set; }
 
@@ -126,6 +132,8 @@ internal sealed class Echo(ChannelBench bench, Connection channel) : IConnection
     }
 
     public void OnClosed(Connection connection, string reason) => Assert.True(bench.Echoes.Remove(this));
+
+    public void EndHandshake() => throw new NotSupportedException();
 
     public void End(bool isOrderly)
     {

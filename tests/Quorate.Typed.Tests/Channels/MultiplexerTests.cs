@@ -126,12 +126,12 @@ public sealed class MultiplexerTests
     }
 
     [Fact]
-    public void A_paused_channel_whose_input_does_not_fit_is_closed_alone()
+    public void A_paused_channel_is_closed_alone_when_half_of_the_input_budget_is_used()
     {
         var limits = new ServingLimits { Memory = new MemoryLimits(long.MaxValue / 8, MemoryLimits.MinClients) };
         var bench = new ChannelBench(limits: limits);
-        Caller[] fitting = [.. Enumerable.Range(0, (int)(limits.Memory.Input / Window)).Select(_ => OpenPaused(bench, Window))];
-        Assert.Equal(limits.Memory.Input, bench.Shares.Memory.Input);
+        Caller[] fitting = [.. Enumerable.Range(0, (int)(limits.Memory.Input / 2 / Window)).Select(_ => OpenPaused(bench, Window))];
+        Assert.Equal(limits.Memory.Input / 2, bench.Shares.Memory.Input);
         Assert.True(OpenPaused(bench, Window).IsClosed);
         Assert.DoesNotContain(fitting, static caller => caller.IsClosed);
         Assert.Contains(ClientMemory.InputFull, Assert.Single(bench.Lines), StringComparison.Ordinal);
@@ -159,13 +159,103 @@ public sealed class MultiplexerTests
     [Fact]
     public void A_connection_without_a_session_is_closed_at_the_handshake_deadline()
     {
-        var bench = new ChannelBench();
-        var caller = bench.Open(4); // an echo never opens a session
+        var bench = new ChannelBench { OpensSessions = false };
+        var caller = bench.Open(4);
         bench.Run(11_900);
         Assert.False(caller.IsClosed);
         bench.Run(1_200);
         Assert.True(caller.IsClosed);
         Assert.Contains(ClosingReasons.HandshakeTimeout, Assert.Single(bench.Lines), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void The_unread_output_of_a_session_is_not_charged_as_input()
+    {
+        var bench = new ChannelBench();
+        OpenPaused(bench, 0);
+        bench.SocketBytes = 0;
+        bench.Echoes[0].Connection.Output.Take(Window);
+        bench.Echoes[0].Connection.Flush();
+        bench.Run(3, micros: 1_000_000);
+        Assert.Equal(0, bench.Shares.Memory.Input);
+        bench.Echoes[0].End(isOrderly: false);
+        bench.Run(1, micros: 1_000_000);
+        Assert.InRange(bench.Shares.Memory.Input, Window, Window + 100);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_connection_has_few_channels_before_its_first_session(bool hasSession)
+    {
+        var bench = new ChannelBench(limits: new() { MaxClientCnxns = 1 }) { OpensSessions = hasSession };
+        Caller[] callers = [.. Enumerable.Range(0, MultiplexedConnection.MaxChannelsBeforeSession + 1).Select(_ => bench.Open(10))];
+        bench.Run(10);
+        Assert.All(callers[..^1], static caller => Assert.True(caller.IsComplete));
+        Assert.Equal(!hasSession, callers[^1].IsClosed);
+    }
+
+    [Theory, InlineData(0), InlineData(1)]
+    public void A_channel_keeps_little_input_before_its_handshake(int excess)
+    {
+        var bench = new ChannelBench { OpensSessions = false };
+        Assert.Equal(excess > 0, OpenPaused(bench, MultiplexedConnection.MaxFreshBytes + excess).IsClosed);
+    }
+
+    [Fact]
+    public void Opening_channels_uses_the_budget_of_the_turn()
+    {
+        var bench = new ChannelBench(limits: new() { TurnBytes = 20 * ClientMemory.ConnectionBytes });
+        for (int i = 0; i < 50; i++) bench.Open(10);
+        bench.Until(() => bench.Echoes.Count > 0);
+        Assert.Equal(20, bench.Echoes.Count);
+        bench.Shares.Turns.Spend(20 * ClientMemory.ConnectionBytes);
+        bench.Run(1);
+        Assert.Equal(20 + MultiplexedConnection.MinOpensPerTurn, bench.Echoes.Count);
+        bench.Until(() => bench.Echoes.Count == 50);
+    }
+
+    [Fact]
+    public void A_short_response_of_an_idle_channel_goes_first_and_a_closing_channel_is_charged()
+    {
+        var bench = new ChannelBench();
+        for (int i = 0; i < 10; i++) OpenPaused(bench, 0);
+        bench.SocketBytes = 0;
+        foreach (var echo in bench.Echoes)
+        {
+            echo.Connection.Output.Take(echo == bench.Echoes[^1] ? Multiplexer.UrgentBytes : Window);
+            echo.Connection.Flush();
+            if (echo == bench.Echoes[^2]) bench.Run(1); // fills the socket
+        }
+        var idle = (ChannelConnection)bench.Echoes[^1].Connection;
+        bench.Echoes[^1].End(isOrderly: true);
+        Assert.Equal(Multiplexer.UrgentBytes + ClientMemory.ConnectionBytes, bench.Shares.Memory.Input);
+        bench.SocketBytes = Multiplexer.SliceBytes;
+        bench.Run(2);
+        Assert.True(idle.HasEnded);
+    }
+
+    [Fact]
+    public void A_client_that_stalls_before_it_sends_an_open_keeps_its_connection()
+    {
+        var bench = new ChannelBench();
+        var healthy = OpenPaused(bench, 0);
+        var late = bench.Open(4);
+        bench.Client.Poll();
+        late.Connection.Abort(); // its session times out in the next turn, before the member can respond
+        bench.SocketBytes = 0;
+        bench.Run(1, micros: 2_000_000);
+        Assert.False(healthy.IsClosed);
+    }
+
+    [Fact]
+    public void An_idle_client_releases_its_buffers()
+    {
+        var bench = new ChannelBench();
+        bench.Run(1); // the first turn trims
+        var caller = bench.Open(Window);
+        bench.Until(() => caller.IsComplete);
+        Assert.NotEqual(0, bench.Client.Spare.Bytes);
+        bench.Run(1, micros: 1_000_000);
+        Assert.Equal(0, bench.Client.Spare.Bytes);
     }
 
     private static Caller OpenPaused(ChannelBench bench, int bytes)

@@ -9,24 +9,53 @@ public sealed class SharedConnectionTests
     private static readonly FuzzSettings s_eight = new() { Partitions = 8 };
 
     [Fact]
-    public void All_sessions_use_the_first_connection_and_ping_in_one_packet()
+    public void The_root_keeps_its_connection_and_all_other_sessions_share_one_and_ping_in_one_packet()
     {
-        var stage = SharingClient.Start(1, s_eight with { Frontend = new() { MaxClientCnxns = 1 } });
+        var stage = SharingClient.Start(1, s_eight with { Frontend = new() { MaxClientCnxns = 2 } });
         var client = new SharingClient(stage);
         var before = client.Increment(0);
-        stage.Street.Run(1); // the answer is on its way while the connection changes
         client.UseAll();
-        Assert.Equal((1, 1, 0), (before.Value, client.Dials, client.Disconnects));
+        Assert.Equal((1, 2, 0), (before.Value, client.Dials, client.Disconnects));
         Assert.Equal(10 * ClientMemory.ConnectionBytes, stage.Members[0].ClientMemory.Connections);
 
-        stage.Street.Run(2_000); // the first ping of the root was scheduled before the connection was shared
+        stage.Street.Run(2_500);
         int packets = client.Packets;
         stage.Street.Run(14_000); // beyond the handshake deadline
-        Assert.Equal((7, 0, 0), (client.Packets - packets, client.Disconnects, client.Losses));
+        Assert.Equal((2 * 7, 0, 0), (client.Packets - packets, client.Disconnects, client.Losses));
 
         foreach (var core in client.Cores.Values) core.Close();
         stage.Street.Until(() => client.Door.Wires.Count == 0 && stage.Members[0].ClientMemory.Connections == 0);
         Assert.Equal(0, stage.Members[0].Member.Sessions.ConnectionCount);
+    }
+
+    [Fact]
+    public void Other_partitions_do_not_wait_for_a_stalled_root()
+    {
+        var stage = SharingClient.Start(1, s_eight);
+        var client = new SharingClient(stage);
+        client.Door.Wires[0].Other!.Owner = new Discarding();
+        client.UseAll();
+        Assert.Equal(0, client.Disconnects);
+    }
+
+    [Fact]
+    public void Sessions_beyond_the_channels_of_a_new_connection_are_served_on_their_next_attempt()
+    {
+        var stage = SharingClient.Start(1, new() { Partitions = 20, Frontend = new() { MaxClientCnxns = 2 } });
+        var client = new SharingClient(stage);
+        client.UseAll();
+        Assert.Equal((2, 0), (client.Door.Wires.Count, client.Disconnects));
+    }
+
+    [Fact]
+    public void An_exception_in_one_session_does_not_reach_the_others()
+    {
+        var stage = SharingClient.Start(1, s_eight);
+        var client = new SharingClient(stage) { ContainsFailures = true };
+        client.UseAll();
+        client.Increment(client.Cores.Keys[1]).Throws = true;
+        var other = client.Increment(client.Cores.Keys[2]);
+        stage.Street.Until(() => other.Value == 1 && client.Failures.Count == 1);
     }
 
     [Fact]
@@ -36,7 +65,7 @@ public sealed class SharedConnectionTests
         var client = new SharingClient(stage, 1, "m1:2181", "alias1:2181", "alias2:2181", "alias3:2181");
         client.UseAll();
         Assert.True(client.Cores.Values.Select(static core => core.Server).Distinct().Count() > 3);
-        Assert.Equal((3, 0), (client.Door.Wires.Count, client.Disconnects));
+        Assert.Equal((3 + 1, 0), (client.Door.Wires.Count, client.Disconnects));
     }
 
     [Fact]
@@ -47,7 +76,7 @@ public sealed class SharedConnectionTests
         int next = 0;
         client.Resolve = address => address == "alias1:2181" ? $"m{1 + next++ % 3}:2181" : null;
         client.UseAll();
-        Assert.Equal(3, client.Door.Wires.Count);
+        Assert.Equal(3 + 1, client.Door.Wires.Count);
     }
 
     [Theory, InlineData(new byte[] { 1, 2, 3 }), InlineData(new byte[] { 1 }), InlineData(new byte[] { 2, 3 })]
@@ -56,8 +85,8 @@ public sealed class SharedConnectionTests
         var stage = SharingClient.Start(3, s_eight with { OldMembers = old });
         var client = new SharingClient(stage);
         client.UseAll();
-        var byMember = client.Cores.Values.CountBy(static core => (byte)(core.Server[1] - '0'));
-        Assert.Equal(byMember.Sum(one => old.Contains(one.Key) ? one.Value : 1), client.Door.Wires.Count);
+        var byMember = client.Cores.Values.Skip(1).CountBy(static core => (byte)(core.Server[1] - '0'));
+        Assert.Equal(1 + byMember.Sum(one => old.Contains(one.Key) ? one.Value : 1), client.Door.Wires.Count);
         Increment[] all = [.. client.Cores.Keys.Select(partition => client.Increment(partition))];
         stage.Street.Until(() => Array.TrueForAll(all, static one => one.Value == 1));
     }
@@ -69,14 +98,14 @@ public sealed class SharedConnectionTests
         var client = new SharingClient(stage);
         client.UseAll();
         stage.Street.Cut(client.Door, stage.Members[0].Clients);
-        stage.Street.Until(() => client.Dials == 2);
+        stage.Street.Until(() => client.Dials == 3);
         stage.Members[0].Clients.Stopped = true;
         stage.Street.Run(2);
         stage.Street.Cut(client.Door, stage.Members[0].Clients); // closed after the prefix, as by an earlier release
         stage.Street.Until(() => client.Door.Wires.Count == 9);
 
         stage.Members[0].Clients.Stopped = false;
-        stage.Street.Until(() => client.IsServed && client.Door.Wires.Count == 1);
+        stage.Street.Until(() => client.IsServed && client.Door.Wires.Count == 2);
         Assert.Equal(0, client.Losses);
     }
 
@@ -89,7 +118,8 @@ public sealed class SharedConnectionTests
         stage.Street.Hold(client.Door, stage.Members[0].Clients);
         stage.Street.Run(7_000);
         Assert.True(client.IsServed && client.Disconnects > 0);
-        Assert.Equal((2, 0), (client.Door.Wires.Count(static wire => wire.Owner is not null), client.Losses));
+        int plain = client.Door.Wires.Count(static wire => wire.Owner is Client.Core.ClientCore);
+        Assert.Equal((2 + plain, 0), (client.Door.Wires.Count(static wire => wire.Owner is not null), client.Losses));
     }
 
     [Fact]
@@ -98,13 +128,13 @@ public sealed class SharedConnectionTests
         var stage = SharingClient.Start(1, s_eight);
         var client = new SharingClient(stage);
         client.UseAll();
-        client.Door.Wires[0].Other!.Owner = new Discarding(); // as if a firewall had forgotten the connection
+        client.Door.Wires[1].Other!.Owner = new Discarding(); // as if a firewall had forgotten the connection
         foreach (var core in client.Cores.Values) // so that the attempts overlap, and the connection always has a channel
         {
             core.CheckConnection();
             stage.Street.Run(100);
         }
-        stage.Street.Until(() => client.Dials == 2 && client.IsServed);
+        stage.Street.Until(() => client.Dials == 3 && client.IsServed);
         Assert.Equal(0, client.Losses);
     }
 

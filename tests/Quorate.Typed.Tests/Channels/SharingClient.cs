@@ -29,6 +29,10 @@ internal sealed class SharingClient : IResident, INetwork, IEventLog
     /// <summary>Gets or sets the translation of dialed addresses into those of members. Null refuses the connection.</summary>
     public Func<string, string?> Resolve { get; set; } = static address => address.Replace("alias", "m", StringComparison.Ordinal);
 
+    /// <summary>Gets or sets whether the cores that are added from now on report their exceptions to <see cref="Failures"/>.</summary>
+    public bool ContainsFailures { get; set; }
+
+    public List<Exception> Failures { get; } = [];
     public int Dials { get; private set; }
     public int Disconnects { get; private set; }
     public int Losses { get; private set; }
@@ -94,7 +98,7 @@ internal sealed class SharingClient : IResident, INetwork, IEventLog
     {
         Servers = partition == 0 ? _servers : Cores[0].Servers.All, Partition = partition, Identity = _identity, Seed = _seeds.Next(),
         SessionTimeoutMillis = 6_000,
-    }, this));
+    }, this) { OnBroken = ContainsFailures ? Failures.Add : null });
 }
 
 /// <summary>Adds 1 to a counter. The padding makes the request larger than a small window.</summary>
@@ -102,6 +106,8 @@ internal sealed class Increment(int padding) : Command(PrimitiveKind.Counter, "n
 {
     /// <summary>Gets the counter's new value, or 0 before the answer.</summary>
     public long Value { get; private set; }
+
+    public bool Throws { get; set; }
 
     internal override bool IsWanted => true;
 
@@ -115,6 +121,7 @@ internal sealed class Increment(int padding) : Command(PrimitiveKind.Counter, "n
 
     internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
     {
+        if (Throws) throw new InvalidOperationException("planted");
         Assert.Equal(AnswerCode.Done, code);
         Value = rest.Int64();
     }
