@@ -38,7 +38,7 @@ internal sealed class MemberSession(
 
     private long _timeoutMicros = settings.SessionTimeoutMicros;
     private ulong _passwordLow, _passwordHigh;
-    private bool _isLost, _isEndConfirmed, _isPingPending;
+    private bool _isLost, _isEndConfirmed, _isPingPending, _hasLeftPlain;
 
     /// <summary>The time at which the last answered ping or Hello was sent. The leader heard of the session after that.</summary>
     private long _confirmedAt;
@@ -74,6 +74,10 @@ internal sealed class MemberSession(
 
     /// <summary>Gets how long a member may take to respond. This leaves time to try two others before the session is lost.</summary>
     private long ResponseTimeout => Math.Max(_timeoutMicros / 6, ClientLimits.MinResponseTimeoutMicros);
+
+    /// <summary>Gets the time of the next ping. On a shared connection it may be earlier, so that all pings share a packet.</summary>
+    private long NextPing => channel.Connection is ChannelConnection
+        ? dialer.Shared!.AlignPing(_confirmedAt + _timeoutMicros / 3, _timeoutMicros / 3) : _confirmedAt + _timeoutMicros / 3;
 
     /// <summary>
     /// Loses the session if it has timed out. A partition's client also ends if the cluster was replaced, because its partition number
@@ -192,6 +196,7 @@ internal sealed class MemberSession(
         }
         string addresses = r.Text();
         ulong cluster = ClusterIds.Read(ref r);
+        bool canMultiplex = !r.AtEnd && r.Byte() != 0;
         if (r.Failed || timeout <= 0 || session == 0) return false;
         if (TryLeaveOtherCluster(cluster, result, zxid, addresses)) return true;
         if (Id != 0 && session != Id) return false;
@@ -207,7 +212,9 @@ internal sealed class MemberSession(
             return true;
         }
         LearnAddresses(addresses, cluster);
-        return BeginServing(answers, lastApplied);
+        if (!BeginServing(answers, lastApplied)) return false;
+        if (channel.Connection is not (null or ChannelConnection)) OnPlainWelcome(canMultiplex);
+        return true;
     }
 
     public bool ReceiveClosing(ref ByteReader r)
@@ -232,10 +239,10 @@ internal sealed class MemberSession(
     public bool ReceivePong(ref ByteReader r)
     {
         if (r.Int64() != _pingNumber || !_isPingPending) return r.Ok;
-        _isPingPending = false;
+        _isPingPending = _hasLeftPlain = false;
         dialer.Failures = 0;
         _confirmedAt = _pingSentAt;
-        (_pingAt, _responseDeadline) = (_pingSentAt + _timeoutMicros / 3, Instant.Never);
+        (_pingAt, _responseDeadline) = (NextPing, Instant.Never);
         return true;
     }
 #if MUTANTS
@@ -269,13 +276,26 @@ internal sealed class MemberSession(
         channel.Phase = SessionPhase.Serving;
         channel.UnservedSince = _responseDeadline = Instant.Never;
         _isPingPending = false;
-        _pingAt = _confirmedAt + _timeoutMicros / 3;
+        _pingAt = NextPing;
         LastError = LoginError = "";
         if (!commands.Reconcile(answers, lastApplied, sessionContinues: true)) return false;
         long millis = _timeoutMicros / Instant.MicrosPerMilli;
         log.Log(LogEvent.ClientConnected, 1, $"connected to {dialer.Server}, session 0x{Id:x}, timeout {millis} ms");
         owner.OnServing();
         return true;
+    }
+
+    /// <summary>
+    /// Leaves a plain connection that a partition does not need. It does so only once until a ping is answered, because a load balancer
+    /// may alternate between old and new members. The root keeps its connection (partitions.md §3.2).
+    /// </summary>
+    private void OnPlainWelcome(bool canMultiplex)
+    {
+        if (dialer.Shared is not { } shared) return;
+        shared.OnPlainWelcome(dialer.Server, canMultiplex);
+        if (!canMultiplex || IsRoot || _hasLeftPlain) return;
+        _hasLeftPlain = true;
+        Disconnect("the member can share one connection among all sessions");
     }
 
     private void OnHandshakeRefused(HandshakeResult result, string reason)
@@ -344,7 +364,8 @@ internal sealed class MemberSession(
         owner.Close();
     }
 
-    private void Stop()
+    /// <summary>Drops the connection of a closed client, and makes no further attempt.</summary>
+    public void Stop()
     {
         channel.Connection?.Abort();
         channel.Connection = null;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quorate.Wire;
 
 namespace Quorate.Runtime.Frontends;
 
@@ -74,6 +75,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     internal long SessionId => _sessionId;
     public bool IsFresh => _stage == Stage.Fresh;
     public bool IsSecure => _connection.IsSecure;
+    public bool IsChannel => _connection is ChannelConnection;
 
     /// <summary>Gets or sets its index in the list of clients that wait for the window, or -1.</summary>
     internal int Awaiting { get; set; } = -1;
@@ -272,7 +274,7 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     /// <summary>Resumes the connection. Returns false if the member still does not know whether it may serve.</summary>
     internal bool ResumeAfterProof()
     {
-        if (_sessions.IsSilent) return false;
+        if (_sessions.IsSilent) return _stage == Stage.Gone;
         _waitsForProof = false;
         Release(Hold.Proof);
         if (_waitsToSend) Send();

@@ -266,6 +266,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         _commands.WriteUnconfirmed(_confirmedInHello);
         Out.Text(Frontend.Cluster.ClientAddresses(IsSecure));
         ClusterIds.Write(Out, Frontend.Cluster.Id);
+        if (_shares.Multiplexing is { } port) Out.Byte(port.Identity.Member);
         EndFrame(start);
         Flush();
         if (_hold != Hold.None) Release(Hold.Handshake);
