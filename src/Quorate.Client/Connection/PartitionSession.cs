@@ -125,7 +125,7 @@ internal sealed class PartitionSession
     /// <summary>Runs posted and due work. <paramref name="wereSocketsReady"/> means that a full connection may have capacity now.</summary>
     public void Process(Instant now, bool wereSocketsReady)
     {
-        if (NextWake <= now.Micros || !_posted.IsEmpty || (wereSocketsReady && _wasOutputFull))
+        if (NextWake <= now.Micros || !_posted.IsEmpty || (wereSocketsReady && _wasOutputFull) || _driver.Network.HasNewConnection)
             Try(now, static (session, at) => session.EndTurn(at));
     }
 

@@ -86,6 +86,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
     public long Poll(Instant now)
     {
         BeginTurn(now);
+        if (_session.HasRedundantConnection && !Queries.CarriesMessages) _session.MoveToChannel();
         _session.Poll(this);
         Waiters.Expire();
         while (_timeouts.FirstExpired is { } call) Fail(call, LastError);

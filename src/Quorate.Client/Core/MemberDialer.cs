@@ -20,7 +20,7 @@ internal sealed class MemberDialer
     public SharedConnections? Shared => _network as SharedConnections;
 
     /// <summary>Gets the address of the current connection, or of the last attempt.</summary>
-    public string Server { get; private set; } = "";
+    public string Server => Servers.Current;
 
     /// <summary>Gets or sets the number of connections that have failed since a member last answered a request.</summary>
     public int Failures { get; set; }
@@ -36,11 +36,13 @@ internal sealed class MemberDialer
 
     /// <summary>
     /// Connects to the next address. An address that no member has reported may be that of a load balancer. Every second round of failed
-    /// attempts dials such an address again, because the member that it is connected to may never serve this partition.
+    /// attempts dials such an address again, because the member that it is connected to may never serve this partition. Sessions that share
+    /// connections begin at the root's member, so that their requests and responses also share packets.
     /// </summary>
     public Connection Dial(IConnectionOwner owner)
     {
-        Server = Servers.Next();
+        if (Server.Length == 0 && Shared is not null && _root is not null) Servers.ContinueAt(_root.Current);
+        Servers.Next();
         return Shared is not { } shared ? _network.Connect(Server, owner)
             : shared.Connect(Server, owner, dialsAgain: Failures / Servers.Count % 2 == 1 && !_identity.IsReported(Server));
     }
@@ -52,6 +54,13 @@ internal sealed class MemberDialer
         long pause = Failures == 0 || Failures % Servers.Count != 0 ? 0
             : Math.Min(ClientLimits.MaxBackoffMicros, 25_000L << Math.Min(Failures / Servers.Count, 10));
         DialAt = now + Jitter(pause);
+    }
+
+    /// <summary>Makes the next attempt return to the current member, at once.</summary>
+    public void Redial(long now)
+    {
+        Servers.ContinueAt(Server);
+        RetryImmediately(now);
     }
 
     public void RetryImmediately(long now) => (Failures, DialAt) = (0, now);

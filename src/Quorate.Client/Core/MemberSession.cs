@@ -124,7 +124,7 @@ internal sealed class MemberSession(
     }
 
     /// <summary>Aborts the connection, if it is still open, and schedules the next attempt.</summary>
-    public void Disconnect(string reason)
+    public void Disconnect(string reason, bool isPlanned = false)
     {
         var connection = channel.Connection;
         channel.Connection = null;
@@ -136,7 +136,7 @@ internal sealed class MemberSession(
         {
             channel.UnservedSince = channel.Now;
             owner.OnConnectionLost(LastError);
-            log.Log(LogEvent.ClientDisconnected, 1, $"lost the connection to {LastError}; trying the next member");
+            if (!isPlanned) log.Log(LogEvent.ClientDisconnected, 1, $"lost the connection to {LastError}; trying the next member");
         }
         if (hasEnded) ClearSession();
         if (channel.IsClosed && Id == 0)
@@ -145,7 +145,7 @@ internal sealed class MemberSession(
             return;
         }
         channel.Phase = SessionPhase.Disconnected;
-        if (IsRoot) _identity.OnAttemptFailed();
+        if (IsRoot && !isPlanned) _identity.OnAttemptFailed();
         dialer.ScheduleRetry(channel.Now, failed: !hasEnded); // also after a handshake: a member may accept and disconnect repeatedly
     }
 
@@ -231,6 +231,17 @@ internal sealed class MemberSession(
         if (channel.IsServed) Ping();
     }
 
+    /// <summary>Gets whether the session has a plain connection to a member with which the client also shares a connection.</summary>
+    public bool HasRedundantConnection =>
+        channel.IsServed && channel.Connection is not ChannelConnection && dialer.Shared?.IsReady(dialer.Server) == true;
+
+    /// <summary>Reconnects to the same member through a channel.</summary>
+    public void MoveToChannel()
+    {
+        Disconnect("the session moves to the connection that all partitions share", isPlanned: true);
+        dialer.Redial(channel.Now);
+    }
+
     public void PingIfDue()
     {
         if (_pingAt <= channel.Now) Ping();
@@ -287,7 +298,7 @@ internal sealed class MemberSession(
 
     /// <summary>
     /// Leaves a plain connection that a partition does not need. It does so only once until a ping is answered, because a load balancer
-    /// may alternate between old and new members. The root keeps its connection (partitions.md §3.2).
+    /// may alternate between old and new members. The root moves only when its member has a shared connection.
     /// </summary>
     private void OnPlainWelcome(bool canMultiplex)
     {

@@ -8,6 +8,9 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
     private readonly Dictionary<long, Query> _byId = [];
     private readonly LinkedList<Query> _inOrder = new();
 
+    /// <summary>Gets whether the current connection was used for messages. A reconnect could then lose some of them.</summary>
+    public bool CarriesMessages { get; private set; }
+
     /// <summary>Submits a query. It ends with <see cref="Query.OnReply"/> or <see cref="Call.OnUnavailable"/>.</summary>
     public void Submit(Query query)
     {
@@ -33,6 +36,7 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
 
     public void Requeue()
     {
+        CarriesMessages = false;
         foreach (var query in _inOrder) reads.Enqueue(query.Id);
     }
 
@@ -96,6 +100,7 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
         w.Byte(query.Operation);
         query.Write(w);
         query.IsSent = true;
+        CarriesMessages |= query.Kind == MessageLimits.Kind;
         channel.Send(w, frame);
     }
 }

@@ -10,7 +10,17 @@ internal sealed class ServerList(IReadOnlyList<string> given, int first)
 
     public int Count => All.Count;
 
-    public string Next() => All[_index = (_index + 1) % Count];
+    /// <summary>Gets the address that <see cref="Next"/> returned last, or an empty string.</summary>
+    public string Current { get; private set; } = "";
+
+    public string Next() => Current = All[_index = (_index + 1) % Count];
+
+    /// <summary>Makes <paramref name="address"/> the next address, if the list contains it.</summary>
+    public void ContinueAt(string address)
+    {
+        for (int i = 0; i < Count; i++)
+            if (All[i] == address) _index = i + Count - 1;
+    }
 
     /// <summary>
     /// Adds the comma-separated addresses that a member reported, and returns the usable ones. Loopback addresses count only if that member

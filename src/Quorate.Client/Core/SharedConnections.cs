@@ -28,13 +28,24 @@ internal sealed class SharedConnections(INetwork network, int pingSlot) : INetwo
     /// <summary>Gets whether <see cref="Poll"/> must be called again without waiting. Valid after the sockets have sent.</summary>
     public bool HasWork => _connections.Exists(static connection => connection.HasWork);
 
+    /// <summary>Gets whether a connection became ready in this turn. Sessions with a plain connection must then be polled.</summary>
+    public bool HasNewConnection { get; private set; }
+
     internal long Now { get; private set; }
     internal SpareBuffers Spare { get; } = new();
 
     /// <summary>Starts sharing connections, because the client has a second session.</summary>
     public void Share() => _isSharing = true;
 
-    public void BeginTurn(Instant now) => Now = now.Micros;
+    public void BeginTurn(Instant now) => (Now, HasNewConnection) = (now.Micros, false);
+
+    /// <summary>Determines whether a channel to <paramref name="address"/> could be opened without dialing.</summary>
+    public bool IsReady(string address)
+    {
+        foreach (var connection in _connections)
+            if (connection is { IsReady: true, IsClosed: false } && connection.Addresses.Contains(address)) return true;
+        return false;
+    }
 
     /// <summary>Connects waiting channels, moves their output to the sockets, and closes unused and silent connections.</summary>
     public void Poll()
@@ -86,6 +97,7 @@ internal sealed class SharedConnections(INetwork network, int pingSlot) : INetwo
     {
         var older = _connections.Find(one => one != connection && one.LeadsTo(connection.Member));
         Assign(address, older ?? connection);
+        HasNewConnection = true;
         if (older is not null) connection.HandOver(older);
     }
 
