@@ -4,6 +4,9 @@ namespace Quorate.Runtime.Sessions;
 internal sealed class LeaderExpiry(SessionContext context, SessionPrepare prepare, MemberStreams streams, KeepAliveReports reports,
     SessionProposals proposals, RecoveryHoldBack holdBack)
 {
+    /// <summary>The number of sessions from which the leader omits the checks that cannot find an expired session.</summary>
+    internal const int ManySessions = 100;
+
     private readonly SweepCollector _sweeps = new(context);
     private long _nextCheck, _othersServeUntil;
     private bool _epochProposed, _endsAllSessions;
@@ -77,10 +80,15 @@ internal sealed class LeaderExpiry(SessionContext context, SessionPrepare prepar
         long extra = 2 * streams.LongestServing;
         long aloneSince = context.Configuration.Members.Length == 1 ? _othersServeUntil : Instant.Never;
         Mutants.Swap(Mutant.ExpireWithoutExtraSpan, ref extra, -1_000_000);
+        // A session that is opened or attached after this check lives for at least the extra time, whatever its timeout.
+        bool mayOmitChecks = context.Table is { Sessions.Count: >= ManySessions, HoldBack: null } && aloneSince == Instant.Never;
+        long untilFirstExpiry = mayOmitChecks ? extra : 0;
         foreach (var s in context.Table.Sessions)
         {
             if (!proposals.Fits(budget)) return;
-            if (context.ExpiryMicros - s.TouchedAt <= holdBack.TimeoutOf(s) + (s.TouchedAt >= aloneSince ? 0 : extra)) continue;
+            long remaining = holdBack.TimeoutOf(s) + (s.TouchedAt >= aloneSince ? 0 : extra) - (context.ExpiryMicros - s.TouchedAt);
+            untilFirstExpiry = Math.Min(untilFirstExpiry, remaining);
+            if (remaining >= 0) continue;
             if (!prepare.PrepareExpire(s, context.WallMillis, proposals.BeginCommand())) continue;
             ExpiredCount++;
             if (s != context.Table.HoldBack) context.Log.Log(LogEvent.SessionExpired, 1, $"session 0x{s.Id:x} expires");
@@ -89,6 +97,7 @@ internal sealed class LeaderExpiry(SessionContext context, SessionPrepare prepar
             _nextCheck = 0; // the others follow as soon as this one is done
             return;
         }
+        _nextCheck = Math.Max(_nextCheck, context.NowMicros + untilFirstExpiry);
     }
 
     private void ProposeSweeps(List<byte[]> requests, ref long budget)

@@ -1,0 +1,29 @@
+using Quorate.Runtime.Sessions;
+
+namespace Quorate.Typed.Tests.Channels;
+
+/// <summary>A leader with many sessions checks them less often, which must not change when they expire.</summary>
+public sealed class ManySessionsTests
+{
+    [Theory, InlineData(0), InlineData(400), InlineData(800)]
+    public void A_session_among_many_expires_when_it_would_expire_alone(int startMillis)
+    {
+        int alone = MillisUntilExpiry(0, startMillis);
+        Assert.InRange(MillisUntilExpiry(LeaderExpiry.ManySessions, startMillis), alone - 250, alone + 250);
+    }
+
+    private static int MillisUntilExpiry(int others, int startMillis)
+    {
+        var stage = SharingClient.Start(3, new());
+        for (int i = 0; i < others; i++) _ = new SharingClient(stage, (ulong)i + 2);
+        stage.Street.Run(startMillis);
+        var client = new SharingClient(stage);
+        foreach (var member in stage.Members) stage.Street.Hold(client.Door, member.Clients);
+        var sessions = stage.Members[0].Member.Sessions;
+        long session = client.Cores[0].SessionId;
+        int millis = 0;
+        for (; millis == 0 || (sessions.Knows(session) && millis < 20_000); millis += 50) stage.Street.Run(50);
+        Assert.Equal(others, sessions.SessionCount);
+        return millis;
+    }
+}
