@@ -27,13 +27,35 @@ public sealed class SharedConnectionTests
         var orders = counted.GetGroup("orders");
         var locks = await Task.WhenAll(Enumerable.Range(0, 640).Select(i => orders.GetLock($"lock{i}").AcquireAsync(limit.Token)));
         Assert.Equal(64, Enumerable.Range(1, 1_000).Count(number => counted.Find(number) is not null));
-        Assert.InRange(sockets.Open, 3, 3 + 1); // the root keeps its first connection
+        Assert.InRange(sockets.Open, 1, 3);
 
-        await cluster.StopAsync(2);
+        await cluster.StopAsync(1 + client.Root.Core.Servers.All.ToList().IndexOf(counted.Find(1)!.Core.Server));
         await Task.WhenAll(Enumerable.Range(0, 640).Select(i => orders.GetCounter($"lock{i}").IncrementAsync(limit.Token)));
         Assert.All(locks, static held => Assert.True(held.IsHeld));
         await counted.DisposeAsync();
         Assert.Equal(0, sockets.Open);
+    }
+
+    [Theory]
+    [InlineData(false, 1)]
+    [InlineData(true, 2)]
+    public async Task The_root_gives_up_its_own_connection_unless_that_carries_messages(bool subscribes, int connections)
+    {
+        using var limit = new CancellationTokenSource(s_limit);
+        await using var cluster = await QuorateInMemoryCluster.StartAsync(static o => o.Groups = "orders=2", 1, limit.Token);
+        await using var sender = (ConnectedClient)cluster.Connect();
+        var sockets = new CountingNetwork();
+        await using var client = new ConnectedClient(new QuorateClientOptions
+        {
+            ConnectionString = sender.Root.Core.Servers.All[0], WrapNetwork = sockets.Wrap,
+        });
+        await using var held = await client.GetLock("root").AcquireAsync(limit.Token);
+        using var subscription = new Subscription(client, "news", Wire.TopicRole.Subscriber, 1);
+        if (subscribes) await subscription.BeginAsync(limit.Token);
+
+        await client.GetGroup("orders").GetCounter("n").IncrementAsync(limit.Token);
+        await client.GetCounter("n").IncrementAsync(limit.Token);
+        Assert.Equal((connections, true), (sockets.Open, held.IsHeld));
     }
 
     [Fact]
@@ -58,7 +80,7 @@ public sealed class SharedConnectionTests
         foreach (var client in new[] { byPassword, byCertificate })
             await Task.WhenAll(Maps(client).Select(map => map.SetAsync(1, large, limit.Token)));
         foreach (var map in Maps(byCertificate)) Assert.Equal(large, (await map.GetAsync(1, limit.Token))!.Value);
-        while (member.Metrics.Connections != 4) await Task.Delay(10, limit.Token);
+        while (member.Metrics.Connections != 2) await Task.Delay(10, limit.Token);
 
         await File.WriteAllTextAsync(users, ann, limit.Token);
         await Task.WhenAll(Maps(byCertificate).Select(map => Assert.ThrowsAsync<QuorateNotAllowedException>(async () =>

@@ -9,23 +9,36 @@ public sealed class SharedConnectionTests
     private static readonly FuzzSettings s_eight = new() { Partitions = 8 };
 
     [Fact]
-    public void The_root_keeps_its_connection_and_all_other_sessions_share_one_and_ping_in_one_packet()
+    public void All_sessions_share_one_connection_and_ping_in_one_packet()
     {
         var stage = SharingClient.Start(1, s_eight with { Frontend = new() { MaxClientCnxns = 2 } });
         var client = new SharingClient(stage);
         var before = client.Increment(0);
         client.UseAll();
         Assert.Equal((1, 2, 0), (before.Value, client.Dials, client.Disconnects));
+        Assert.Single(client.Door.Wires);
         Assert.Equal(10 * ClientMemory.ConnectionBytes, stage.Members[0].ClientMemory.Connections);
 
         stage.Street.Run(2_500);
         int packets = client.Packets;
         stage.Street.Run(14_000); // beyond the handshake deadline
-        Assert.Equal((2 * 7, 0, 0), (client.Packets - packets, client.Disconnects, client.Losses));
+        Assert.Equal((7, 0, 0), (client.Packets - packets, client.Disconnects, client.Losses));
 
         foreach (var core in client.Cores.Values) core.Close();
         stage.Street.Until(() => client.Door.Wires.Count == 0 && stage.Members[0].ClientMemory.Connections == 0);
         Assert.Equal(0, stage.Members[0].Member.Sessions.ConnectionCount);
+    }
+
+    [Theory]
+    [InlineData(3, 1)]
+    [InlineData(1, 3)]
+    public void Sessions_use_the_member_of_the_root_if_it_holds_their_partition(int replicas, int connections)
+    {
+        var stage = SharingClient.Start(3, s_eight with { Replicas = replicas });
+        var client = new SharingClient(stage);
+        string member = client.Cores[0].Server;
+        client.UseAll();
+        Assert.Equal((connections, member), (client.Door.Wires.Count, client.Cores[0].Server));
     }
 
     [Fact]
@@ -44,7 +57,7 @@ public sealed class SharedConnectionTests
         var stage = SharingClient.Start(1, new() { Partitions = 20, Frontend = new() { MaxClientCnxns = 2 } });
         var client = new SharingClient(stage);
         client.UseAll();
-        Assert.Equal((2, 0), (client.Door.Wires.Count, client.Disconnects));
+        Assert.Equal((1, 0), (client.Door.Wires.Count, client.Disconnects));
     }
 
     [Fact]
@@ -61,11 +74,11 @@ public sealed class SharedConnectionTests
     [Fact]
     public void Several_addresses_of_one_member_share_its_connection()
     {
-        var stage = SharingClient.Start(3, new() { Partitions = 16 });
-        var client = new SharingClient(stage, 1, "m1:2181", "alias1:2181", "alias2:2181", "alias3:2181");
+        var stage = SharingClient.Start(3, new() { Partitions = 16, Replicas = 1 });
+        var client = new SharingClient(stage, 1, "m1:2181", "alias1:2181", "m2:2181", "alias2:2181", "m3:2181", "alias3:2181");
         client.UseAll();
-        Assert.True(client.Cores.Values.Select(static core => core.Server).Distinct().Count() > 3);
-        Assert.Equal((3 + 1, 0), (client.Door.Wires.Count, client.Disconnects));
+        Assert.True(client.Dials > 1 + 3, "no second address of a member was dialed");
+        Assert.Equal((3, 0), (client.Door.Wires.Count, client.Disconnects));
     }
 
     [Fact]
@@ -76,17 +89,17 @@ public sealed class SharedConnectionTests
         int next = 0;
         client.Resolve = address => address == "alias1:2181" ? $"m{1 + next++ % 3}:2181" : null;
         client.UseAll();
-        Assert.Equal(3 + 1, client.Door.Wires.Count);
+        Assert.Equal(3, client.Door.Wires.Count);
     }
 
     [Theory, InlineData(new byte[] { 1, 2, 3 }), InlineData(new byte[] { 1 }), InlineData(new byte[] { 2, 3 })]
     public void Members_of_an_earlier_release_get_one_connection_per_session(byte[] old)
     {
-        var stage = SharingClient.Start(3, s_eight with { OldMembers = old });
+        var stage = SharingClient.Start(3, s_eight with { OldMembers = old, Replicas = 1 });
         var client = new SharingClient(stage);
         client.UseAll();
-        var byMember = client.Cores.Values.Skip(1).CountBy(static core => (byte)(core.Server[1] - '0'));
-        Assert.Equal(1 + byMember.Sum(one => old.Contains(one.Key) ? one.Value : 1), client.Door.Wires.Count);
+        var byMember = client.Cores.Values.CountBy(static core => (byte)(core.Server[1] - '0'));
+        Assert.Equal(byMember.Sum(one => old.Contains(one.Key) ? one.Value : 1), client.Door.Wires.Count);
         Increment[] all = [.. client.Cores.Keys.Select(partition => client.Increment(partition))];
         stage.Street.Until(() => Array.TrueForAll(all, static one => one.Value == 1));
     }
@@ -105,7 +118,7 @@ public sealed class SharedConnectionTests
         stage.Street.Until(() => client.Door.Wires.Count == 9);
 
         stage.Members[0].Clients.Stopped = false;
-        stage.Street.Until(() => client.IsServed && client.Door.Wires.Count == 2);
+        stage.Street.Until(() => client.IsServed && client.Door.Wires.Count == 1);
         Assert.Equal(0, client.Losses);
     }
 
@@ -115,11 +128,10 @@ public sealed class SharedConnectionTests
         var stage = SharingClient.Start(3, s_eight);
         var client = new SharingClient(stage);
         client.UseAll();
-        stage.Street.Hold(client.Door, stage.Members[0].Clients);
+        stage.Street.Hold(client.Door, stage.Members[client.Cores[0].Server[1] - '1'].Clients);
         stage.Street.Run(7_000);
         Assert.True(client.IsServed && client.Disconnects > 0);
-        int plain = client.Door.Wires.Count(static wire => wire.Owner is Client.Core.ClientCore);
-        Assert.Equal((2 + plain, 0), (client.Door.Wires.Count(static wire => wire.Owner is not null), client.Losses));
+        Assert.Equal((1, 0), (client.Door.Wires.Count(static wire => wire.Owner is not null), client.Losses));
     }
 
     [Fact]
@@ -128,7 +140,7 @@ public sealed class SharedConnectionTests
         var stage = SharingClient.Start(1, s_eight);
         var client = new SharingClient(stage);
         client.UseAll();
-        client.Door.Wires[1].Other!.Owner = new Discarding(); // as if a firewall had forgotten the connection
+        client.Door.Wires[0].Other!.Owner = new Discarding(); // as if a firewall had forgotten the connection
         foreach (var core in client.Cores.Values) // so that the attempts overlap, and the connection always has a channel
         {
             core.CheckConnection();

@@ -97,7 +97,7 @@ internal sealed class SharingClient : IResident, INetwork, IEventLog
     private void Add(int partition) => Cores.Add(partition, new ClientCore(_shared, new ClientSettings
     {
         Servers = partition == 0 ? _servers : Cores[0].Servers.All, Partition = partition, Identity = _identity, Seed = _seeds.Next(),
-        SessionTimeoutMillis = 6_000,
+        Root = partition == 0 ? null : Cores[0].Servers, SessionTimeoutMillis = 6_000,
     }, this) { OnBroken = ContainsFailures ? Failures.Add : null });
 }
 
