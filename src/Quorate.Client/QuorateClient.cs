@@ -104,7 +104,6 @@ public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposabl
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>The outcome. The cluster keeps it for ten minutes after the transaction ends.</returns>
     /// <exception cref="ArgumentException"><paramref name="transactionId"/> is not a transaction id.</exception>
-    [Experimental("QUORATE001")]
     public virtual Task<TransactionOutcome> GetOutcomeAsync(string transactionId, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
@@ -216,7 +215,6 @@ public abstract class QuorateGroup
 
     /// <summary>Gets a set of distinct items.</summary>
     /// <param name="name">The name of the set.</param>
-    [Experimental("QUORATE001")]
     public virtual QuorateSet<T> GetSet<T>(string name) where T : notnull => throw new NotSupportedException();
 
     /// <summary>Gets a bounded first-in, first-out queue.</summary>
@@ -246,14 +244,12 @@ public abstract class QuorateGroup
     /// <c>SignalAsync</c>. To change the count after that, call <c>ResetAsync</c>.
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="initialCount"/> is negative.</exception>
-    [Experimental("QUORATE001")]
     public virtual QuorateCountdown GetCountdown(string name, long initialCount) => throw new NotSupportedException();
 
     /// <summary>
     /// Gets a map that holds a set of small values under each key. It supports the same key types as <see cref="GetMap"/>.
     /// </summary>
     /// <param name="name">The name of the multimap.</param>
-    [Experimental("QUORATE001")]
     public virtual QuorateMultimap<TKey, TValue> GetMultimap<TKey, TValue>(string name) where TKey : notnull =>
         throw new NotSupportedException();
 
@@ -274,12 +270,10 @@ public abstract class QuorateGroup
 
     /// <summary>Gets an append-only log of records.</summary>
     /// <param name="name">The name of the log.</param>
-    [Experimental("QUORATE001")]
     public virtual QuorateLog<T> GetLog<T>(string name) => throw new NotSupportedException();
 
     /// <summary>Gets a tree of values that are addressed by paths.</summary>
     /// <param name="name">The name of the tree.</param>
-    [Experimental("QUORATE001")]
     public virtual QuorateTree<T> GetTree<T>(string name) => throw new NotSupportedException();
 
     /// <summary>Gets an instance of a custom primitive.</summary>
@@ -309,7 +303,6 @@ public abstract class QuorateGroup
     /// <exception cref="QuorateLostException">
     /// The callback used a fenced view whose grant is no longer held. Nothing was written.
     /// </exception>
-    [Experimental("QUORATE001")]
     public virtual Task<T> TransactAsync<T>(
         Func<QuorateTransaction, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
@@ -321,7 +314,6 @@ public abstract class QuorateGroup
     /// The function that reads and writes through the transaction. It may run several times, so it should have no other side effects.
     /// </param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
-    [Experimental("QUORATE001")]
     public Task TransactAsync(Func<QuorateTransaction, CancellationToken, Task> work, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(work);

@@ -39,13 +39,10 @@ internal sealed partial class ConnectedClient
     [Experimental("QUORATE001")]
     public override QuorateBarrier GetBarrier(string name, int participants) => DefaultGroup.GetBarrier(name, participants);
 
-    [Experimental("QUORATE001")]
     public override QuorateCountdown GetCountdown(string name, long initialCount) => DefaultGroup.GetCountdown(name, initialCount);
 
-    [Experimental("QUORATE001")]
     public override QuorateSet<T> GetSet<T>(string name) => DefaultGroup.GetSet<T>(name);
 
-    [Experimental("QUORATE001")]
     public override QuorateMultimap<TKey, TValue> GetMultimap<TKey, TValue>(string name) => DefaultGroup.GetMultimap<TKey, TValue>(name);
 
     [Experimental("QUORATE001")]
@@ -54,21 +51,17 @@ internal sealed partial class ConnectedClient
     [Experimental("QUORATE001")]
     public override QuorateTopic<T> GetTopic<T>(string name, TopicKind kind) => DefaultGroup.GetTopic<T>(name, kind);
 
-    [Experimental("QUORATE001")]
     public override QuorateLog<T> GetLog<T>(string name) => DefaultGroup.GetLog<T>(name);
 
-    [Experimental("QUORATE001")]
     public override QuorateTree<T> GetTree<T>(string name) => DefaultGroup.GetTree<T>(name);
 
     [Experimental("QUORATE001")]
     public override QuorateCustom GetCustom(string kind, string name) => DefaultGroup.GetCustom(kind, name);
 
-    [Experimental("QUORATE001")]
     public override Task<T> TransactAsync<T>(
         Func<QuorateTransaction, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default) =>
         DefaultGroup.TransactAsync(work, cancellationToken);
 
-    [Experimental("QUORATE001")]
     public override async Task<TransactionOutcome> GetOutcomeAsync(string transactionId, CancellationToken cancellationToken = default)
     {
         ArgumentNullException.ThrowIfNull(transactionId);

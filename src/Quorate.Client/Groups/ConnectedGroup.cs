@@ -101,17 +101,14 @@ internal sealed partial class ConnectedGroup : QuorateGroup
         return new ConnectedBarrier(PartitionOf(name), name, participants);
     }
 
-    [Experimental("QUORATE001")]
     public override QuorateCountdown GetCountdown(string name, long initialCount)
     {
         ArgumentOutOfRangeException.ThrowIfNegative(initialCount);
         return new ConnectedCountdown(PartitionOf(name), RowsOf(PrimitiveKind.Countdown, name), initialCount);
     }
 
-    [Experimental("QUORATE001")]
     public override QuorateSet<T> GetSet<T>(string name) => new ConnectedSet<T>(RowsOf(PrimitiveKind.Set, name));
 
-    [Experimental("QUORATE001")]
     public override QuorateMultimap<TKey, TValue> GetMultimap<TKey, TValue>(string name) =>
         new ConnectedMultimap<TKey, TValue>(RowsOf(PrimitiveKind.Multimap, name));
 
@@ -127,10 +124,8 @@ internal sealed partial class ConnectedGroup : QuorateGroup
         _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "Use TopicKind.Ordered or TopicKind.Quick."),
     };
 
-    [Experimental("QUORATE001")]
     public override QuorateLog<T> GetLog<T>(string name) => new ConnectedLog<T>(PartitionOf(name), RowsOf(PrimitiveKind.Log, name));
 
-    [Experimental("QUORATE001")]
     public override QuorateTree<T> GetTree<T>(string name) => new ConnectedTree<T>(PartitionOf(name), RowsOf(PrimitiveKind.Tree, name));
 
     [Experimental("QUORATE001")]

@@ -1,10 +1,8 @@
-using System.Diagnostics.CodeAnalysis;
 using Quorate.Wire;
 
 namespace Quorate.Client;
 
 /// <summary>Implements a multimap with one row per pair. The row's key holds both parts, so the values of a key form one range.</summary>
-[Experimental("QUORATE001")]
 internal sealed class ConnectedMultimap<TKey, TValue>(DataRows rows) : QuorateMultimap<TKey, TValue> where TKey : notnull
 {
     private readonly KeyFormat<TKey> _keys = KeyFormats.Of<TKey>();

@@ -1,10 +1,8 @@
-using System.Diagnostics.CodeAnalysis;
 using Quorate.Wire;
 
 namespace Quorate.Client;
 
 /// <summary>Implements a set with one row per item. The item is the row's key.</summary>
-[Experimental("QUORATE001")]
 internal sealed partial class ConnectedSet<T>(DataRows rows) : QuorateSet<T> where T : notnull
 {
     public override string Name => rows.Name;

@@ -1,10 +1,8 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 
 namespace Quorate.Client;
 
 /// <summary>Implements a tree as a map of paths, sorted so that each path is directly followed by its descendants.</summary>
-[Experimental("QUORATE001")]
 internal sealed class ConnectedTree<T>(PartitionClient client, DataRows rows) : QuorateTree<T>
 {
     private const int PageRows = 64;

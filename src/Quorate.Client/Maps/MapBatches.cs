@@ -1,7 +1,5 @@
 namespace Quorate.Client;
 
-#pragma warning disable QUORATE001 // the transactions are not visible to the caller
-
 /// <summary>Reads and writes many keys of a map. Reads are pipelined, and a batch of writes is one transaction.</summary>
 internal static class MapBatches
 {

@@ -1,10 +1,7 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace Quorate;
 
 /// <summary>Represents a replicated set. Two items are equal if their serialized bytes are equal.</summary>
 /// <remarks>An item can have at most 4,096 bytes.</remarks>
-[Experimental("QUORATE001")]
 public abstract class QuorateSet<T> : QuorateData<QuorateSet<T>> where T : notnull
 {
     /// <summary>Adds an item to the set.</summary>

@@ -1,10 +1,7 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace Quorate;
 
 /// <summary>Represents a replicated tree of values at paths such as <c>/eu/berlin</c>.</summary>
 /// <remarks>The root is <c>/</c>. You do not need to create parent paths. A path exists as long as it has a value or a child.</remarks>
-[Experimental("QUORATE001")]
 public abstract class QuorateTree<T> : QuorateData<QuorateTree<T>>
 {
     /// <summary>Gets the value at a path.</summary>

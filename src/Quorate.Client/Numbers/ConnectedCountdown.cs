@@ -1,11 +1,9 @@
-using System.Diagnostics.CodeAnalysis;
 using Quorate.Client.Core;
 using Quorate.Wire;
 
 namespace Quorate.Client;
 
 /// <summary>Implements a countdown as one row that waiters follow.</summary>
-[Experimental("QUORATE001")]
 internal sealed class ConnectedCountdown(PartitionClient client, DataRows rows, long initialCount) : QuorateCountdown
 {
     public override string Name => rows.Name;

@@ -1,12 +1,9 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace Quorate;
 
 /// <summary>Represents a distributed countdown that releases all waiting callers when its count reaches zero.</summary>
 /// <remarks>
 /// Once the count reaches zero, it stays at zero until the countdown is reset. While the count is zero, a wait returns immediately.
 /// </remarks>
-[Experimental("QUORATE001")]
 public abstract class QuorateCountdown : QuorateData<QuorateCountdown>
 {
     /// <summary>

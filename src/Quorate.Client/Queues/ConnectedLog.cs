@@ -10,7 +10,6 @@ namespace Quorate.Client;
 /// Implements a log with one row per record. A reader follows only the row with the last position and reads records in pages, so it retains
 /// nothing that it has read, and a slow reader delays no other client.
 /// </summary>
-[Experimental("QUORATE001")]
 internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : QuorateLog<T>
 {
     private const int PageRows = 1024;
@@ -168,7 +167,6 @@ internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) :
 }
 
 /// <summary>Appends and decodes the records of logs and topics.</summary>
-[Experimental("QUORATE001")]
 internal static class Records
 {
     public static async Task<long> AppendAsync<T>(DataRows rows, T value, string verb, CancellationToken cancellationToken)

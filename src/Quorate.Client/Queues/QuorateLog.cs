@@ -10,7 +10,6 @@ namespace Quorate;
 /// <param name="Position">The sequence number, starting at 1.</param>
 /// <param name="Time">The time of the message by the cluster's clock. It is informational only.</param>
 /// <param name="Missed">The number of messages that this reader missed immediately before this one.</param>
-[Experimental("QUORATE001")]
 public sealed record Message<T>(T Value, long Position, DateTimeOffset Time, long Missed)
 {
     /// <summary>Gets the value.</summary>
@@ -69,7 +68,6 @@ public abstract class QuorateTopic<T> : QuorateData<QuorateTopic<T>>
 /// <summary>
 /// Represents a replicated append-only log. Records have consecutive positions from 1, and are kept until they are trimmed.
 /// </summary>
-[Experimental("QUORATE001")]
 public abstract class QuorateLog<T> : QuorateData<QuorateLog<T>>
 {
     /// <summary>Appends a record.</summary>

@@ -1,10 +1,7 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace Quorate.Client;
 
 internal sealed partial class ConnectedGroup
 {
-    [Experimental("QUORATE001")]
     public override async Task<T> TransactAsync<T>(
         Func<QuorateTransaction, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default)
     {

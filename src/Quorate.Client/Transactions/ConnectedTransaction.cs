@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Quorate.Wire;
 
 namespace Quorate.Client;
@@ -7,7 +6,6 @@ namespace Quorate.Client;
 /// Collects the reads and writes of one run of a transaction. Reads are sent individually, and the members validate them at the commit
 /// (primitives.md §10). The work may use it from several tasks concurrently.
 /// </summary>
-[Experimental("QUORATE001")]
 internal sealed partial class ConnectedTransaction(ConnectedClient client, Contention contention) : QuorateTransaction
 {
     private readonly Lock _gate = new();

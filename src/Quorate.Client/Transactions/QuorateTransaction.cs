@@ -1,5 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace Quorate;
 
 /// <summary>Reads and writes data in one run of the callback of <see cref="QuorateGroup.TransactAsync{T}"/>.</summary>
@@ -8,7 +6,6 @@ namespace Quorate;
 /// primitives that you use may be in any group, but must come from the client that runs the transaction. The commit checks the fence of
 /// every view that the transaction used. The transaction cannot be used after the callback has returned.
 /// </remarks>
-[Experimental("QUORATE001")]
 public abstract class QuorateTransaction
 {
     /// <summary>Gets the id of this transaction, which any process can pass to <see cref="QuorateClient.GetOutcomeAsync"/>.</summary>
@@ -155,7 +152,6 @@ public abstract class QuorateTransaction
 }
 
 /// <summary>Specifies the outcome of a transaction.</summary>
-[Experimental("QUORATE001")]
 public enum TransactionOutcome
 {
     /// <summary>The transaction did not commit, and never will.</summary>

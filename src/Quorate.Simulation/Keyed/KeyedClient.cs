@@ -11,7 +11,7 @@ namespace Quorate.Simulation.Keyed;
 /// </summary>
 internal sealed class KeyedClient : IServedClient
 {
-    /// <summary>Some seeds leave little time between faults, so each caller goes on for a few turns.</summary>
+    /// <summary>Some seeds leave little time between faults, so each caller continues for a few turns.</summary>
     private const int TurnsAfterHealing = 5;
 
     private readonly ServedWorld _world;

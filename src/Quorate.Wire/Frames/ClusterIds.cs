@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Quorate.Wire;
 
 /// <summary>
-/// Encodes the cluster id in every handshake response. It is a Text of 16 hexadecimal digits, because clients of earlier releases
+/// Encodes the cluster id in every handshake response. Its Text field has 16 hexadecimal digits, because clients of earlier releases
 /// may decode the rest of a refusal as text.
 /// </summary>
 internal static class ClusterIds
