@@ -213,7 +213,8 @@ internal sealed class MemberSession(
         }
         LearnAddresses(addresses, cluster);
         if (!BeginServing(answers, lastApplied)) return false;
-        if (channel.Connection is not (null or ChannelConnection)) OnPlainWelcome(canMultiplex);
+        if (channel.Connection is ChannelConnection shared) dialer.Shared!.OnWelcome(shared);
+        else if (channel.Connection is not null) OnPlainWelcome(canMultiplex);
         return true;
     }
 
@@ -233,7 +234,7 @@ internal sealed class MemberSession(
 
     /// <summary>Gets whether the session has a plain connection to a member with which the client also shares a connection.</summary>
     public bool HasRedundantConnection =>
-        channel.IsServed && channel.Connection is not ChannelConnection && dialer.Shared?.IsReady(dialer.Server) == true;
+        channel.IsServed && channel.Connection is not ChannelConnection && dialer.Shared?.IsEstablished(dialer.Server) == true;
 
     /// <summary>Reconnects to the same member through a channel.</summary>
     public void MoveToChannel()

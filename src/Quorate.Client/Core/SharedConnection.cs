@@ -29,6 +29,9 @@ internal sealed class SharedConnection : Multiplexer
     /// <summary>Gets whether the member has confirmed that it multiplexes this connection.</summary>
     public bool IsReady => Window > 0;
 
+    /// <summary>Gets or sets whether the member has accepted a session on one of the channels.</summary>
+    public bool HasHadSession { get; set; }
+
     /// <summary>Gets whether this is an unfinished attempt to reach another member at an address that is connected already.</summary>
     public bool IsExtra { get; private set; }
 

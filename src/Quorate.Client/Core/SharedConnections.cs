@@ -28,7 +28,7 @@ internal sealed class SharedConnections(INetwork network, int pingSlot) : INetwo
     /// <summary>Gets whether <see cref="Poll"/> must be called again without waiting. Valid after the sockets have sent.</summary>
     public bool HasWork => _connections.Exists(static connection => connection.HasWork);
 
-    /// <summary>Gets whether a connection became ready in this turn. Sessions with a plain connection must then be polled.</summary>
+    /// <summary>Gets whether a connection got its first session in this turn. Sessions with a plain connection must then be polled.</summary>
     public bool HasNewConnection { get; private set; }
 
     internal long Now { get; private set; }
@@ -39,11 +39,13 @@ internal sealed class SharedConnections(INetwork network, int pingSlot) : INetwo
 
     public void BeginTurn(Instant now) => (Now, HasNewConnection) = (now.Micros, false);
 
-    /// <summary>Determines whether a channel to <paramref name="address"/> could be opened without dialing.</summary>
-    public bool IsReady(string address)
+    /// <summary>
+    /// Determines whether a connection to <paramref name="address"/> has had a session. Until then, its member may refuse channels.
+    /// </summary>
+    public bool IsEstablished(string address)
     {
         foreach (var connection in _connections)
-            if (connection is { IsReady: true, IsClosed: false } && connection.Addresses.Contains(address)) return true;
+            if (connection is { HasHadSession: true, IsClosed: false } && connection.Addresses.Contains(address)) return true;
         return false;
     }
 
@@ -78,6 +80,12 @@ internal sealed class SharedConnections(INetwork network, int pingSlot) : INetwo
     /// <summary>Returns the last time, up to <paramref name="latest"/>, at which all sessions of this client ping together.</summary>
     public long AlignPing(long latest, long interval) => latest - (latest + interval * pingSlot / PingSlots) % interval;
 
+    /// <summary>Records that a member has accepted a session on a channel.</summary>
+    public void OnWelcome(ChannelConnection channel)
+    {
+        if (channel.Multiplexer is SharedConnection { HasHadSession: false } connection) connection.HasHadSession = HasNewConnection = true;
+    }
+
     /// <summary>Records what the Welcome on a plain connection says about its member.</summary>
     public void OnPlainWelcome(string address, bool canMultiplex)
     {
@@ -97,7 +105,6 @@ internal sealed class SharedConnections(INetwork network, int pingSlot) : INetwo
     {
         var older = _connections.Find(one => one != connection && one.LeadsTo(connection.Member));
         Assign(address, older ?? connection);
-        HasNewConnection = true;
         if (older is not null) connection.HandOver(older);
     }
 

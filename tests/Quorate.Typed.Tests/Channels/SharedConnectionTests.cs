@@ -61,6 +61,23 @@ public sealed class SharedConnectionTests
     }
 
     [Fact]
+    public void The_root_moves_only_to_a_connection_that_has_had_a_session()
+    {
+        var stage = SharingClient.Start(3, s_eight);
+        var client = new SharingClient(stage);
+        var (first, second, third) = (stage.Members[0].Peers, stage.Members[1].Peers, stage.Members[2].Peers);
+        var links = new[] { (first, second), (first, third), (second, third) };
+        foreach (var (one, other) in links) stage.Street.Hold(one, other); // no session can be opened
+        client.BeginAll();
+        stage.Street.Run(50);
+        Assert.Equal((true, 2), (client.Cores[0].IsServed, client.Door.Wires.Count));
+
+        foreach (var (one, other) in links) stage.Street.Mend(one, other);
+        stage.Street.Until(() => client.IsServed && client.Door.Wires.Count == 1);
+        Assert.DoesNotContain(client.Door.Wires, static wire => wire.Owner is Client.Core.ClientCore);
+    }
+
+    [Fact]
     public void An_exception_in_one_session_does_not_reach_the_others()
     {
         var stage = SharingClient.Start(1, s_eight);

@@ -53,11 +53,17 @@ internal sealed class SharingClient : IResident, INetwork, IEventLog
     /// <summary>Opens a session in every partition, and waits until all are served.</summary>
     public void UseAll()
     {
+        BeginAll();
+        _stage.Street.Until(() => IsServed);
+        _stage.Street.Run(5);
+    }
+
+    /// <summary>Begins to open a session in every partition.</summary>
+    public void BeginAll()
+    {
         _shared.Share();
         foreach (int number in _stage.Members.SelectMany(static m => m.Member.Groups!.All).Select(static p => p.Number).Distinct())
             Add(number);
-        _stage.Street.Until(() => IsServed);
-        _stage.Street.Run(5);
     }
 
     public Increment Increment(int partition, int padding = 0)
