@@ -24,7 +24,11 @@ public sealed class RecordTests : IDisposable
 
     private QuorateMember Start(string storage = "disk", long recordSize = 256L * 1024 * 1024, string groups = "")
     {
-        var member = new QuorateMember(new QuorateOptions { Data = Path.Combine(_root, "data"), ZooKeeper = "127.0.0.1:0", Storage = storage, SegmentBytes = 20 * 1024 * 1024, Record = Record, RecordSize = recordSize, Groups = groups }, NullLogger.Instance);
+        var member = new QuorateMember(new QuorateOptions
+        {
+            Data = Path.Combine(_root, "data"), ZooKeeper = "127.0.0.1:0", Storage = storage, SegmentBytes = 20 * 1024 * 1024,
+            Record = Record, RecordSize = recordSize, Groups = groups,
+        }, NullLogger.Instance);
         if (Directory.Exists(Record)) _earlier = Directory.GetFiles(Record, "*.record");
         member.Start();
         return member;

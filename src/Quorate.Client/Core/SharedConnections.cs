@@ -28,7 +28,7 @@ internal sealed class SharedConnections(INetwork network, int pingSlot) : INetwo
     /// <summary>Gets whether <see cref="Poll"/> must be called again without waiting. Valid after the sockets have sent.</summary>
     public bool HasWork => _connections.Exists(static connection => connection.HasWork);
 
-    /// <summary>Gets whether a connection got its first session in this turn. Sessions with a plain connection must then be polled.</summary>
+    /// <summary>Gets whether a connection got its first session in this turn. The root must then be polled.</summary>
     public bool HasNewConnection { get; private set; }
 
     internal long Now { get; private set; }
