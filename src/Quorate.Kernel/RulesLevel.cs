@@ -18,9 +18,12 @@ internal enum RulesLevel : byte
     /// <summary>A map records the family of its keys, and refuses keys of another family.</summary>
     V3 = 3,
 
-    /// <summary>Groups partitioned by key, larger groups, lists, counter maps, and more operations on elections and work queues.</summary>
+    /// <summary>Groups partitioned by key, lists, counter maps, and more operations on elections and work queues.</summary>
     V4 = 4,
 
+    /// <summary>Larger groups, and partitions on members without a vote in the root.</summary>
+    V5 = 5,
+
     /// <summary>The highest level that this release implements.</summary>
-    Latest = V4,
+    Latest = V5,
 }
