@@ -21,9 +21,12 @@ internal enum RulesLevel : byte
     /// <summary>Groups partitioned by key, lists, counter maps, and more operations on elections and work queues.</summary>
     V4 = 4,
 
-    /// <summary>Larger groups, and partitions on members without a vote in the root.</summary>
+    /// <summary>The same rules as <see cref="V4"/>.</summary>
     V5 = 5,
 
+    /// <summary>Larger groups and clusters, and queues that keep their order when a consumer leaves.</summary>
+    V6 = 6,
+
     /// <summary>The highest level that this release implements.</summary>
-    Latest = V5,
+    Latest = V6,
 }
