@@ -85,6 +85,26 @@ public class PageMergeTests
     }
 
     [Fact]
+    public void Partitions_that_run_low_together_are_refilled_in_one_round_trip()
+    {
+        var group = new Partitions(16);
+        for (int key = 0; key < 16 * 100; key++) group.Rows[key % 16].Add(key, 10);
+        var merge = new PageMerge(16, KeyRange.All, withValues: true);
+        List<int> rounds = [];
+        long next = 0;
+
+        while (merge.TakeRequests() is { Length: > 0 } requests)
+        {
+            rounds.Add(requests.Length);
+            foreach (var (partition, page) in requests) Assert.True(merge.TryReceive(partition, group.Answer(partition, page)));
+            while (merge.TryNext(Read, out var row)) Assert.Equal(next++, row.Key);
+        }
+
+        Assert.Equal([16, 16], rounds);
+        Assert.Equal(16 * 100, next);
+    }
+
+    [Fact]
     public void A_truncated_page_is_refused()
     {
         var group = new Partitions(1);
