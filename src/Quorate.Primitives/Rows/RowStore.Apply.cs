@@ -188,15 +188,15 @@ internal sealed partial class RowStore
     /// <summary>Checks whether the answer of a command that changed nothing is kept. A client repeats a command that has none.</summary>
     private bool IsKeptUnchanged(ReadOnlySpan<byte> answer) => answer.Length <= LargeAnswers.KeptBytes || Level < RulesLevel.V1;
 
-    /// <summary>Collects the rows in batches, because a removal invalidates a cursor and each search costs as much as a removal.</summary>
-    private void RemoveConfirmed(in ApplyContext context, ReadOnlySpan<byte> firstKey, long confirmed)
+    /// <summary>Removes the confirmed responses after a session's row, in batches because a removal invalidates a cursor.</summary>
+    private void RemoveConfirmed(in ApplyContext context, int sessionRow, ReadOnlySpan<byte> firstKey, long confirmed)
     {
         Span<int> batch = stackalloc int[32];
         for (int count = batch.Length; count == batch.Length;)
         {
             count = 0;
-            for (var cursor = _rows.Seek(firstKey); count < batch.Length
-                && _rows.At(cursor) is not 0 and var row; cursor = _rows.Next(cursor))
+            var cursor = sessionRow == 0 ? _rows.Seek(firstKey) : _rows.Next(_rows.Locate(sessionRow));
+            for (; count < batch.Length && _rows.At(cursor) is not 0 and var row; cursor = _rows.Next(cursor))
             {
                 if (!RowKeys.IsAnswerOf(_rows.Key(row), context.Session, out long kept) || kept > confirmed) break;
                 batch[count++] = row;
@@ -209,11 +209,11 @@ internal sealed partial class RowStore
     {
         Span<byte> key = stackalloc byte[RowKeys.AnswerBytes];
         RowKeys.WriteAnswer(key, context.Session, 0);
-        RemoveConfirmed(context, key, confirmed);
+        int session = _rows.Find(key[..RowKeys.SessionBytes]);
+        RemoveConfirmed(context, session, key, confirmed);
         if (number <= 0) return;
         Span<byte> last = stackalloc byte[8];
         BinaryPrimitives.WriteInt64LittleEndian(last, number);
-        int session = _rows.Find(key[..RowKeys.SessionBytes]);
         if (session == 0) Insert(key[..RowKeys.SessionBytes], last, context.Zxid, context.Zxid, 0, RowFlags.None);
         else Change(session, RowChanges.Value, last, context.Zxid, 0, RowFlags.None);
         bool isKept = !answer.IsEmpty; // otherwise it only confirmed, or can be repeated

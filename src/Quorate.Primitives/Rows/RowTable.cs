@@ -180,6 +180,8 @@ internal sealed class RowTable : IMeasuredState
     /// <summary>Returns the position of the first row at or after this key. Adding or removing a row invalidates positions.</summary>
     public SortedRows<AllRows>.Cursor Seek(ReadOnlySpan<byte> key) => _order.Seek(0, key);
 
+    public SortedRows<AllRows>.Cursor Locate(int row) => _order.Locate(row);
+
     public int At(SortedRows<AllRows>.Cursor cursor) => _order.At(cursor);
 
     public SortedRows<AllRows>.Cursor Next(SortedRows<AllRows>.Cursor cursor) => _order.Next(cursor);

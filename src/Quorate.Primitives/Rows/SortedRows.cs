@@ -14,16 +14,23 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     private const int LeafWidth = 64;
     private const int Fanout = 32;
     private const int MaxLevels = 16;
+    private const int HintCount = 512;
     private readonly Nodes _nodes = new();
     private int _root, _free, _levels;
 
     /// <summary>The leaf in which the last search ended, or 0. Rows are often removed right after they were found.</summary>
     private int _sought;
 
+    /// <summary>The leaves in which <see cref="Locate"/> last found rows, by the low bits of the row number. Any may be outdated.</summary>
+    private int[]? _hints;
+
     /// <summary>A leaf holds row numbers. An inner node holds children, and from slot <see cref="Fanout"/> on their first rows.</summary>
     private struct Node
     {
         public int Count, Next, Previous;
+
+        /// <summary>Whether a search has ended here since the node was allocated, which proves that it is a leaf.</summary>
+        public bool IsHinted;
         public Slots Slots;
     }
 
@@ -99,8 +106,21 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         return slot < leaf.Count ? new Cursor(node, slot) : new Cursor(leaf.Next, 0);
     }
 
+    /// <summary>Returns the position of a row that is in the order. Locating the same row again usually compares no keys.</summary>
+    public Cursor Locate(int row)
+    {
+        ref int hint = ref (_hints ??= new int[HintCount])[row % HintCount];
+        ref var leaf = ref _nodes[hint];
+        if (leaf.IsHinted && ((Span<int>)leaf.Slots)[..leaf.Count].IndexOf(row) is >= 0 and var slot)
+            return new Cursor(_sought = hint, slot);
+        var cursor = Seek(TGroup.Of(rows[row]), KeyOf(row));
+        _nodes[hint = cursor.Leaf].IsHinted = true;
+        return cursor;
+    }
+
     public void Add(int row)
     {
+        if (TryAddToSought(row)) return;
         if (_root == 0)
         {
             _root = AllocateNode();
@@ -139,6 +159,20 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     {
         _nodes.Clear();
         _root = _free = _levels = _sought = 0;
+        _hints = null;
+    }
+
+    /// <summary>Adds a row to the leaf of a located row if it belongs between two of the leaf's rows, and the leaf is not full.</summary>
+    private bool TryAddToSought(int row)
+    {
+        if (_sought == 0) return false;
+        ref var leaf = ref _nodes[_sought];
+        if (!leaf.IsHinted || leaf.Count == LeafWidth) return false;
+        int slot = LowerBound(ref leaf, 0, TGroup.Of(rows[row]), KeyOf(row), orEqual: false);
+        bool belongs = slot > 0 && slot < leaf.Count;
+        if (belongs) Insert(_sought, slot, row, 0, LeafWidth);
+        _sought = 0; // the next row is probably unrelated
+        return belongs;
     }
 
     /// <summary>Removes a row without a search if no other node changes: its leaf keeps its first row, and is not merged.</summary>

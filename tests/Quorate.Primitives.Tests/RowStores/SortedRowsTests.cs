@@ -28,6 +28,8 @@ public sealed class SortedRowsTests
             bool grows = prng.Below(10) < (i < steps / 2 ? 7 : 3);
             int row = table.Find(KeyOf(key, 3));
             Assert.Equal(model.ContainsKey(key), row != 0);
+            if (table.Seek(KeyOf(key - prng.Below(50), 3)) is var near && table.At(near) != 0 && prng.Chance(0.5))
+                Assert.Equal(near, table.Locate(table.At(near))); // its hint is often outdated, and the next change is often in its leaf
             if (grows && row == 0)
             {
                 long owner = prng.Below(4);
