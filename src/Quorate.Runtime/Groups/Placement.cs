@@ -23,11 +23,15 @@ internal sealed class Placement
     private readonly int[][] _assignments; // of each partition, in order
     private readonly int _first;
 
+    /// <summary>The number of this group's partitions that each pair of members holds together.</summary>
+    private readonly int[,] _together;
+
     private Placement(ConfiguredMember[] members, Sites sites, IReadOnlyList<GroupRow> others, int partitions, int first)
     {
         (_members, _first, _assignments) = (members, first, new int[partitions][]);
         _sites = [.. members.Select(sites.Of)];
         (_load, _leads) = (new int[members.Length], new int[members.Length]);
+        _together = new int[members.Length, members.Length];
         Mutants.Swap(Mutant.PlacementForgetsOthers, ref others, []);
         foreach (var partition in others.SelectMany(g => g.Partitions))
         {
@@ -122,24 +126,31 @@ internal sealed class Placement
             }
             Array.Sort(assignments);
             _assignments[p] = assignments;
-            foreach (int m in assignments) _load[m]++;
+            foreach (int m in assignments)
+            {
+                _load[m]++;
+                foreach (int other in assignments) _together[m, other]++;
+            }
             _leads[LeaderOf(p)]++;
         }
         return true;
     }
 
     /// <summary>
-    /// Chooses the member that is farthest from the partition's other replicas and holds the fewest, or -1 if all are full.
+    /// Chooses the member that is farthest from the partition's other replicas and holds the fewest, or -1 if all are full. Among equals,
+    /// it prefers the member that already shares partitions with them, so that these partitions share packets.
     /// </summary>
     private int Next(int[] assignments, int levels)
     {
         int best = -1;
-        (int, int, int, int, int) min = default;
+        (int, int, int, int, int, int) min = default;
         for (int m = 0; m < _members.Length; m++)
         {
             if (_load[m] >= MaxReplicas || assignments.Contains(m)) continue;
             var (zone, rack, host) = Shared(m, assignments);
-            var cost = (levels > 0 ? zone : 0, levels > 1 ? rack : 0, levels > 2 ? host : 0, _load[m], _leads[m]);
+            int together = 0;
+            foreach (int other in assignments) together += _together[m, other];
+            var cost = (levels > 0 ? zone : 0, levels > 1 ? rack : 0, levels > 2 ? host : 0, _load[m], -together, _leads[m]);
             if (best < 0 || cost.CompareTo(min) < 0) (best, min) = (m, cost);
         }
         return best;

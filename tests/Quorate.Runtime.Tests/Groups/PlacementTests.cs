@@ -53,6 +53,17 @@ public class PlacementTests
         Assert.True(planned > 10_000);
     }
 
+    [Fact]
+    public void The_partitions_of_a_group_share_few_replica_sets_and_lead_evenly()
+    {
+        var wanted = Wanted("g", 36, 3);
+
+        var plan = Placement.Of(wanted, Cluster(9), static _ => true, [], 1);
+
+        Assert.Equal(3, plan.Partitions.DistinctBy(static p => string.Join(',', p.Members.Select(static m => m.Id.Value))).Count());
+        Assert.All(Begun(wanted, plan.Partitions).Partitions.CountBy(Placement.Preferred), static leads => Assert.Equal(4, leads.Value));
+    }
+
     private static void CheckPartition(ClusterConfiguration partition, List<ConfiguredMember> here, int replicas)
     {
         Assert.Equal(replicas, partition.VoterCount);
