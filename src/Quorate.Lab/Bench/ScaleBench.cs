@@ -19,6 +19,9 @@ internal sealed partial class ScaleBench(ScaleOptions options, Action<string, Be
     /// <summary>Durations in turns. Tiered compilation must finish first, or it would count as the cost of the work.</summary>
     private const int WarmTurns = 4, SettleTurns = 10, IdleTurns = 5;
 
+    /// <summary>The write loads: the prefix of their JSON names, and the concurrent callers of each client.</summary>
+    private static readonly (string Prefix, int Callers)[] s_loads = [("", ScaleMap.Callers), ("peak_", ScaleMap.PeakCallers)];
+
     public static IReadOnlyList<string> Parts { get; } = ["balance", "cpu", "sets", "idle", "list"];
 
     public async Task RunAsync(IReadOnlyList<string> parts)
@@ -89,13 +92,17 @@ internal sealed partial class ScaleBench(ScaleOptions options, Action<string, Be
     {
         await using var members = StartFew();
         await using var few = await ScaleMap.CreateAsync(members, options.Partitions, cancelled);
-        var rounds = await CompareWritesAsync(few, many);
-        Report("cpu_ratio", $"CPU time per write of the busiest member, {Many} members compared with {Few}",
-            Median(rounds, static r => r.Other.Micros / r.Baseline.Micros), "x");
-        Report("cpu_us_3", $"    with {Few} members", Median(rounds, static r => r.Baseline.Micros), "us");
-        Report("cpu_us_9", $"    with {Many} members", Median(rounds, static r => r.Other.Micros), "us");
-        Report("cpu_sets_per_s_3", $"    sets with {Few} members", Median(rounds, static r => r.Baseline.PerSecond), "/s");
-        Report("cpu_sets_per_s_9", $"    sets with {Many} members", Median(rounds, static r => r.Other.PerSecond), "/s");
+        await WarmAsync(few, many);
+        foreach (var (prefix, callers) in s_loads)
+        {
+            var rounds = await AlternateAsync(few, many, map => map.LoadAsync(options.Seconds, callers));
+            Report(prefix + "cpu_ratio", $"CPU per write of the busiest member, {Many} members compared with {Few}, {callers} callers",
+                Median(rounds, static r => r.Other.Micros / r.Baseline.Micros), "x");
+            Report(prefix + "cpu_us_3", $"    with {Few} members", Median(rounds, static r => r.Baseline.Micros), "us");
+            Report(prefix + "cpu_us_9", $"    with {Many} members", Median(rounds, static r => r.Other.Micros), "us");
+            Report(prefix + "cpu_sets_per_s_3", $"    sets with {Few} members", Median(rounds, static r => r.Baseline.PerSecond), "/s");
+            Report(prefix + "cpu_sets_per_s_9", $"    sets with {Many} members", Median(rounds, static r => r.Other.PerSecond), "/s");
+        }
     }
 
     private async Task SetsAsync()
@@ -103,11 +110,15 @@ internal sealed partial class ScaleBench(ScaleOptions options, Action<string, Be
         await using var members = StartFew();
         await using var one = await ScaleMap.CreateAsync(members, 1, cancelled);
         await using var spread = await ScaleMap.CreateAsync(members, SetPartitions, cancelled);
-        var rounds = await CompareWritesAsync(one, spread);
-        Report("sets_ratio", $"sets into one map, {SetPartitions} partitions compared with 1",
-            Median(rounds, static r => r.Other.PerSecond / r.Baseline.PerSecond), "x");
-        Report("sets_per_s_1", $"    with 1 partition", Median(rounds, static r => r.Baseline.PerSecond), "/s");
-        Report("sets_per_s_8", $"    with {SetPartitions} partitions", Median(rounds, static r => r.Other.PerSecond), "/s");
+        await WarmAsync(one, spread);
+        foreach (var (prefix, callers) in s_loads)
+        {
+            var rounds = await AlternateAsync(one, spread, map => map.LoadAsync(options.Seconds, callers));
+            Report(prefix + "sets_ratio", $"sets into one map, {SetPartitions} partitions compared with 1, {callers} callers",
+                Median(rounds, static r => r.Other.PerSecond / r.Baseline.PerSecond), "x");
+            Report(prefix + "sets_per_s_1", $"    with 1 partition", Median(rounds, static r => r.Baseline.PerSecond), "/s");
+            Report(prefix + "sets_per_s_8", $"    with {SetPartitions} partitions", Median(rounds, static r => r.Other.PerSecond), "/s");
+        }
     }
 
     private async Task IdleAsync()
@@ -144,11 +155,9 @@ internal sealed partial class ScaleBench(ScaleOptions options, Action<string, Be
         Report("list_ms_16", $"    with {ListPartitions} partitions", 1e3 * Median(rounds, static r => r.Other), "ms");
     }
 
-    private async Task<List<(WriteCost Baseline, WriteCost Other)>> CompareWritesAsync(ScaleMap baseline, ScaleMap other)
+    private async Task WarmAsync(params ScaleMap[] maps)
     {
-        await baseline.LoadAsync(WarmTurns * options.Seconds);
-        await other.LoadAsync(WarmTurns * options.Seconds);
-        return await AlternateAsync(baseline, other, map => map.LoadAsync(options.Seconds));
+        foreach (var map in maps) await map.LoadAsync(WarmTurns * options.Seconds, ScaleMap.Callers);
     }
 
     /// <summary>Measures both maps in each round. They take turns going first, so that a drift in speed affects them equally.</summary>

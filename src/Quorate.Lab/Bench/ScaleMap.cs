@@ -12,7 +12,10 @@ internal readonly record struct WriteCost(double PerSecond, double Micros);
 /// <summary>One map in a group of its own, with clients that stay connected between the turns of a comparison.</summary>
 internal sealed class ScaleMap : IAsyncDisposable
 {
-    private const int Clients = 30, Callers = 16, WrittenKeys = 20_000;
+    /// <summary>The concurrent callers of each client at a moderate load, and at a load that forms large batches.</summary>
+    public const int Callers = 16, PeakCallers = 128;
+
+    private const int Clients = 30, WrittenKeys = 20_000;
     private const string Name = "scale";
     private static readonly byte[] s_value = new byte[100];
     private static readonly string[] s_keys = [.. Enumerable.Range(0, WrittenKeys).Select(KeyOf)];
@@ -57,16 +60,16 @@ internal sealed class ScaleMap : IAsyncDisposable
     public Task FillAsync(int entries)
     {
         int next = -1;
-        return WriteAsync(() => Interlocked.Increment(ref next) is var number && number < entries ? KeyOf(number) : null);
+        return WriteAsync(Callers, () => Interlocked.Increment(ref next) is var number && number < entries ? KeyOf(number) : null);
     }
 
     /// <summary>Writes as fast as the members accept. The last writes are awaited, so all of their work is counted.</summary>
-    public async Task<WriteCost> LoadAsync(double seconds)
+    public async Task<WriteCost> LoadAsync(double seconds, int callers)
     {
         long writes = 0;
         double[] before = _members.ProcessorSeconds();
         var watch = Stopwatch.StartNew();
-        await WriteAsync(() => Interlocked.Read(ref writes) == 0 || watch.Elapsed.TotalSeconds < seconds
+        await WriteAsync(callers, () => Interlocked.Read(ref writes) == 0 || watch.Elapsed.TotalSeconds < seconds
             ? s_keys[Interlocked.Increment(ref writes) % WrittenKeys] : null);
         double elapsed = watch.Elapsed.TotalSeconds;
         return new WriteCost(writes / elapsed, 1e6 * _members.BusiestSince(before) / writes);
@@ -86,8 +89,8 @@ internal sealed class ScaleMap : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _clients.DisposeAsync();
 
-    private Task WriteAsync(Func<string?> nextKey) =>
-        Task.WhenAll(Enumerable.Range(0, Clients * Callers).Select(caller => Task.Run(async () =>
+    private Task WriteAsync(int callers, Func<string?> nextKey) =>
+        Task.WhenAll(Enumerable.Range(0, Clients * callers).Select(caller => Task.Run(async () =>
         {
             while (nextKey() is { } key) await _maps[caller % Clients].SetAsync(key, s_value, _cancelled);
         }, _cancelled)));
