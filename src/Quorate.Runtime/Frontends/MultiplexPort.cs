@@ -38,6 +38,7 @@ internal sealed class MultiplexPort : IFrontend
 
     internal ClientResources Shares { get; }
     internal SpareBuffers Spare { get; } = new();
+    internal ResponseBatch.Load Load { get; } = new();
 
     public IConnectionOwner? Accept(Connection connection)
     {
@@ -61,11 +62,12 @@ internal sealed class MultiplexPort : IFrontend
         for (int i = 0; i < _active.Count; i++)
         {
             var client = _active[i];
+            client.Responses.Poll(now);
             bool hasSent = client.SendOutput();
             client.IsActive = client.HasWork;
             if (!client.IsActive) continue;
             _active[kept++] = client;
-            next = Math.Min(next, hasSent || client.HasDue ? 0 : now.Micros + RetryMicros);
+            next = Math.Min(next, hasSent || client.HasDue ? 0 : Math.Min(client.Responses.Deadline, now.Micros + RetryMicros));
         }
         _active.RemoveRange(kept, _active.Count - kept);
         _nextSend = next;

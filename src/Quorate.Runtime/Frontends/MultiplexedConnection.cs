@@ -32,6 +32,7 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
     {
         (_port, _shares, Socket, Window) = (port, port.Shares, socket, port.WindowBytes);
         Address = ClientAddress.Expand(ClientAddress.HostOf(socket.RemoteAddress));
+        Responses = new ResponseBatch(port.Load);
     }
 
     public string Address { get; }
@@ -40,12 +41,13 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
     /// <summary>Gets false, because <see cref="Check"/> applies the handshake deadline whenever the connection has no session.</summary>
     public bool IsFresh => false;
 
+    internal ResponseBatch Responses { get; }
     internal LinkedListNode<MultiplexedConnection>? Node { get; set; }
 
     /// <summary>Gets or sets whether the port visits the connection in each turn.</summary>
     internal bool IsActive { get; set; }
 
-    internal bool HasWork => !IsClosed && (HasOutput || HasDue || !Socket.Reading);
+    internal bool HasWork => !IsClosed && (HasOutput || HasDue || Responses.HasDeferred || !Socket.Reading);
 
     public void EndHandshake() => Disconnect(1, ClosingReasons.HandshakeTimeout);
 
@@ -60,6 +62,9 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
         if (HasWork) OnWork();
         return IsClosed ? bytes.Length : used;
     }
+
+    /// <summary>Makes the port visit the connection at the end of this turn.</summary>
+    internal void Activate() => _port.Activate(this);
 
     internal void Greet()
     {
@@ -112,7 +117,7 @@ internal sealed class MultiplexedConnection : Multiplexer, IAdmittedClient
 
     protected override bool MayOpen(int opened) => opened < MinOpensPerTurn || (opened < MaxOpensPerTurn && !_shares.Turns.IsOver);
 
-    protected override void OnWork() => _port.Activate(this);
+    protected override void OnWork() => Activate();
 
     protected override void OnOpen(int id, ReadOnlySpan<byte> first)
     {

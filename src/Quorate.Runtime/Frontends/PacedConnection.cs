@@ -77,6 +77,9 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
     public bool IsSecure => _connection.IsSecure;
     public bool IsChannel => _connection is ChannelConnection;
 
+    /// <summary>Gets the connection that carries this one as a channel, or null.</summary>
+    internal MultiplexedConnection? Carrier => (_connection as ChannelConnection)?.Multiplexer as MultiplexedConnection;
+
     /// <summary>Gets or sets its index in the list of clients that wait for the window, or -1.</summary>
     internal int Awaiting { get; set; } = -1;
     internal bool InBacklog { get; set; }

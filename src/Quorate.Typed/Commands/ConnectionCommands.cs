@@ -17,6 +17,9 @@ internal sealed class ConnectionCommands(TypedConnection client)
     /// <summary>Numbers of the pending changes to names that the user may not read, in ascending order.</summary>
     private Queue<long>? _writeOnly;
 
+    /// <summary>Null unless the session shares its connection and its group is partitioned by key.</summary>
+    private BatchedResponses? _batch;
+
     /// <summary>Gets the highest command number that the session has used.</summary>
     public long LastNumber { get; private set; }
 
@@ -75,6 +78,8 @@ internal sealed class ConnectionCommands(TypedConnection client)
             request.Array[request.Length - command.Arguments.Length - 1] |= TransactionLog.ByReader;
         _responses.Add(number, cost);
         client.CountBytes(request.Length);
+        if (_batch is null && client.Frontend.Cluster.Keys.IsByKey && client.Carrier is { } carrier) _batch = new(client, carrier);
+        _batch?.OnWrite();
         client.Sessions.Write(client, request.Written);
         return true;
     }
@@ -139,8 +144,11 @@ internal sealed class ConnectionCommands(TypedConnection client)
             client.Out.Bytes(answer);
             client.EndFrame(start);
         }
-        client.FlushOutput();
+        if (_batch is null) client.FlushOutput();
+        else _batch.OnApplied();
     }
+
+    public void Close() => _batch?.Close();
 
     private void TrackIfWriteOnly(long number, in ClientRequest request)
     {

@@ -340,5 +340,6 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         Charges.ReleaseAll();
         Frontend.Remove(this);
         _reads.Close();
+        _commands.Close();
     }
 }
