@@ -8,7 +8,7 @@ namespace Quorate.Runtime.Frontends;
 internal sealed class ResponseBatch(ResponseBatch.Load load)
 {
     /// <summary>The longest time for which a response is deferred.</summary>
-    public const long MaxDelayMicros = 10_000;
+    public const long MaxDelayMicros = 20_000;
 
     /// <summary>The number of writes in progress at a member from which it defers responses.</summary>
     public const int BusyWrites = 32;
