@@ -58,7 +58,7 @@ internal static class GroupsCommand
     {
         var name = Name();
         var usual = new QuorateGroupOptions();
-        var partitions = Flag.WithDefault("--partitions", "N", usual.Partitions, "Number of partitions (independent logs), 1 to 64");
+        var partitions = Flag.WithDefault("--partitions", "N", usual.Partitions, "Number of partitions (independent logs), 1 to 256");
         var partitionBy = Flag.WithDefault("--partition-by", "name|key", GroupJson.NameOf(usual.PartitionBy),
             "Store each map in one partition (name), or spread its entries over all partitions (key)");
         var replicas = Flag.Optional<int?>("--replicas", "N", "Replicas per partition; default: 3, or all members if there are fewer");

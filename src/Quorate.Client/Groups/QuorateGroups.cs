@@ -100,7 +100,7 @@ public abstract class QuorateGroups
 [Experimental("QUORATE001")]
 public sealed class QuorateGroupOptions
 {
-    /// <summary>Gets or sets the number of partitions, from 1 to 64. Each partition has its own log and leader.</summary>
+    /// <summary>Gets or sets the number of partitions, from 1 to 256. Each partition has its own log and leader.</summary>
     public int Partitions { get; set; } = GroupRow.DefaultPartitions;
 
     /// <summary>

@@ -18,8 +18,11 @@ internal sealed class Contention(ReservationGate gate)
 
     private Dictionary<RowName, TransactedRow>? _rows;
     private IReadOnlyList<TransactionShare> _reserved = [];
+    private PrepareOrder? _order;
     private int _ticketAttempts;
     private bool _cannotReserve;
+
+    public PrepareOrder Order => _order ??= new PrepareOrder(ClientClock.Micros);
 
     public int Conflicts { get; private set; }
 

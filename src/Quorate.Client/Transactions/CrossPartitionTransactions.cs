@@ -8,9 +8,6 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class CrossPartitionTransactions(ConnectedClient client)
 {
-    /// <summary>The number of conflicts after which partitions are prepared one at a time, waiting for a turn in each.</summary>
-    private const int Attempts = 4;
-
     /// <summary>The number of transactions that one Settle command names. It stays well within the members' row budget.</summary>
     private const int MaxSettled = 1_000;
 
@@ -42,8 +39,8 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
         AnswerCode code;
         try
         {
-            code = contention.Conflicts < Attempts ? await PrepareAllAsync(others, id, ticket, cancellationToken).ConfigureAwait(false)
-                : await PrepareInTurnAsync(others, id, ticket, cancellationToken).ConfigureAwait(false);
+            code = await contention.Order.PrepareAsync(Array.ConvertAll(others, static s => s.Partition), contention.Conflicts,
+                (index, waits) => PrepareAsync(others[index], id, ticket, waits, cancellationToken)).ConfigureAwait(false);
         }
         catch
         {
@@ -118,26 +115,6 @@ internal sealed class CrossPartitionTransactions(ConnectedClient client)
     {
         var root = client.DefaultGroup.PartitionOf(TransactionLog.Name);
         return root.Calls.Begin(new DataRows(root, PrimitiveKind.Transaction, TransactionLog.Name));
-    }
-
-    private static async Task<AnswerCode> PrepareAllAsync(
-        TransactionShare[] shares, TransactionId id, long ticket, CancellationToken cancellationToken)
-    {
-        var preparing = shares.Select(s => PrepareAsync(s, id, ticket, waits: false, cancellationToken)).ToArray();
-        var codes = await Task.WhenAll(preparing).ConfigureAwait(false);
-        return codes.Contains(AnswerCode.No) ? AnswerCode.No : codes.Contains(AnswerCode.Busy) ? AnswerCode.Busy : AnswerCode.Done;
-    }
-
-    /// <summary>Prepares the partitions in ascending order, so that waiting transactions cannot deadlock.</summary>
-    private static async Task<AnswerCode> PrepareInTurnAsync(TransactionShare[] shares, TransactionId id, long ticket,
-        CancellationToken cancellationToken)
-    {
-        foreach (var share in shares.OrderBy(static s => s.Partition))
-        {
-            var code = await PrepareAsync(share, id, ticket, waits: true, cancellationToken).ConfigureAwait(false);
-            if (code != AnswerCode.Done) return code;
-        }
-        return AnswerCode.Done;
     }
 
     private static async Task<AnswerCode> PrepareAsync(

@@ -63,11 +63,16 @@ internal static class CatalogRows
     public static void Delete(Rows rows, GroupRow group) => rows.Delete(Key(Group, group.Name));
 
     /// <summary>Returns all groups, ordered by name.</summary>
-    public static List<GroupRow> All(Rows rows)
+    /// <param name="known">An earlier result. Its groups are not decoded again if their versions and positions are unchanged.</param>
+    public static List<GroupRow> All(Rows rows, IReadOnlyList<GroupRow>? known = null)
     {
         var all = new List<GroupRow>();
         var scan = rows.Scan([Group]);
-        while (scan.TryNext(out var row) && row.Key[0] == Group) all.Add(Read(row));
+        while (scan.TryNext(out var row) && row.Key[0] == Group)
+        {
+            var before = all.Count < known?.Count ? known[all.Count] : null;
+            all.Add(before?.Version == row.Version && row.Key.SequenceEqual(Key(Group, before.Name)) ? before : Read(row));
+        }
         return all;
     }
 

@@ -81,26 +81,6 @@ internal sealed partial class GroupCatalog
         group.Protocol != GroupRow.PrimaryBackup || views is null ? at.HasEnded
         : views.HasEnded(ViewOf(rows, group, at), at.HasReportedOver);
 
-    /// <summary>
-    /// Records that a member stopped a non-durable partition under a new directory, which proves that the known one is gone. Returns null
-    /// if the member does not hold the partition, or if the partition is on disk and the known directory may return.
-    /// </summary>
-    private static GroupRow? RecordEmptied(GroupRow group, int partition, byte member)
-    {
-        var at = CatalogRows.PartitionOf(group, partition);
-        if (!group.IsVolatile || !at.Names(new ReplicaId(member))) return null;
-        if (at.HasReportedOver(new ReplicaId(member))) return group;
-        return CatalogRows.Replace(group, partition, at with { Emptied = [.. at.Emptied, member] });
-    }
-
-    /// <summary>Lists the partition once all of its members have persisted their assignments.</summary>
-    private static GroupRow ListIfReady(GroupRow group, int partition)
-    {
-        var at = CatalogRows.PartitionOf(group, partition);
-        if (at.State != GroupState.Offered || !at.Formed.Members.All(m => at.Reported.Contains(m.Id.Value))) return group;
-        return CatalogRows.Replace(group, partition, at with { State = GroupState.Listed });
-    }
-
     /// <summary>Reads a partition number and a version. Finds that partition if its group is listed and still has that version.</summary>
     private static (GroupRow, GroupPartition)? FindIn(ref ByteReader r, Rows rows, params ReadOnlySpan<GroupState> states)
     {

@@ -9,7 +9,7 @@ namespace Quorate.Primitives.Groups;
 internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitive
 {
     /// <summary>An epoch is the upper half of a version, which must not be negative.</summary>
-    private const uint MaxEpoch = int.MaxValue;
+    internal const uint MaxEpoch = int.MaxValue;
 
     public static IReadOnlyList<string> Protocols { get; } = ["raft", "multi-paxos", "zab", GroupRow.PrimaryBackup, GroupRow.Gossip];
 
@@ -22,8 +22,7 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
             GroupOperation.Create => Create(ref arguments, rows, answer),
             GroupOperation.Delete => Delete(ref arguments, rows),
             GroupOperation.Offer => Offer(ref arguments, rows),
-            GroupOperation.Ready => Ready(ref arguments, rows),
-            GroupOperation.Over => Over(ref arguments, rows),
+            GroupOperation.Ready or GroupOperation.Over => new CatalogReports(rows).Apply((GroupOperation)operation, ref arguments),
             GroupOperation.Forget => Forget(ref arguments, rows),
             GroupOperation.View => ChangeView(ref arguments, rows),
             GroupOperation.Move => Move(ref arguments, rows),
@@ -62,8 +61,8 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
         if (GroupRow.ReadCreate(ref r) is not { } wanted) return AnswerCode.Invalid; // the caller reports it
         string name = wanted.Name, protocol = wanted.Protocol;
         var head = CatalogRows.Head(rows);
-        if ((ValidateGroup(name, protocol, wanted.PartitionCount, wanted.Replicas) ?? ValidateStorage(wanted.Storage)) is { } refusal)
-            throw new FunctionException(refusal);
+        string? invalid = ValidateGroup(name, protocol, wanted.PartitionCount, wanted.Replicas, rows.Level);
+        if ((invalid ?? ValidateStorage(wanted.Storage)) is { } refusal) throw new FunctionException(refusal);
         if (wanted.IsAsynchronous && protocol != GroupRow.PrimaryBackup)
             throw new FunctionException($"{protocol} waits for most replicas, always: only {GroupRow.PrimaryBackup} can be asynchronous");
         if (wanted.IsByKey && protocol == GroupRow.Gossip)
@@ -97,7 +96,7 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
     }
 
     /// <summary>Returns the reason why a group with these settings is invalid, or null if it is valid.</summary>
-    internal static string? ValidateGroup(string name, string protocol, int partitions, int replicas)
+    internal static string? ValidateGroup(string name, string protocol, int partitions, int replicas, RulesLevel level = RulesLevel.Latest)
     {
         bool isName = name.Length is > 0 and <= GroupRow.MaxNameBytes;
         if (!isName || !name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
@@ -106,8 +105,8 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
             return $"\"{GroupRow.DefaultName}\" is the group that every cluster has: take another name";
         if (!Protocols.Contains(protocol))
             return $"a group's protocol is one of {string.Join(", ", Protocols)}, and not \"{protocol}\"";
-        if (partitions is < 1 or > GroupRow.MaxPartitions)
-            return $"a group has 1 to {GroupRow.MaxPartitions} partitions, and not {partitions}";
+        if (partitions < 1 || partitions > GroupRow.MaxPartitionsAt(level))
+            return $"a group has 1 to {GroupRow.MaxPartitionsAt(level)} partitions, and not {partitions}";
         return replicas is >= 0 and <= GroupRow.MaxReplicas ? null
             : $"a partition has 1 to {GroupRow.MaxReplicas} replicas, and not {replicas}; 0 is three, or as many as there are members";
     }
@@ -187,49 +186,6 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
         return AnswerCode.Done;
     }
 
-    private static AnswerCode Ready(ref ByteReader r, Rows rows)
-    {
-        int partition = r.Int32();
-        byte member = r.Byte();
-        ulong directory = r.UInt64();
-        if (r.Failed || CatalogRows.Find(rows, partition) is not { State: GroupState.Offered or GroupState.Listed } group)
-            return AnswerCode.No;
-        if (RecordReport(group, partition, member, directory) is not { } updated) return AnswerCode.No;
-        if (ReferenceEquals(updated, group)) return AnswerCode.Done;
-        if (group.State == GroupState.Listed)
-        {
-            Change(rows, ListIfReady(updated, partition));
-            return AnswerCode.Done;
-        }
-        bool all = updated.Partitions.All(p => p.Formed.Members.All(m => p.Reported.Contains(m.Id.Value)));
-        Mutants.Swap(Mutant.CatalogueListedEarly, ref all, updated.Partitions.All(p => p.HasMajorityReport));
-        Change(rows, all ? updated with { State = GroupState.Listed, Trouble = "" } : updated);
-        return AnswerCode.Done;
-    }
-
-    private static AnswerCode Over(ref ByteReader r, Rows rows)
-    {
-        int partition = r.Int32();
-        byte member = r.Byte();
-        ulong directory = r.UInt64();
-        uint epoch = r.UInt32();
-        if (r.Failed) return AnswerCode.Invalid; // the caller reports it
-        if (CatalogRows.Find(rows, partition) is not { } group)
-        {
-            return CatalogRows.Head(rows).IsGone(partition) ? AnswerCode.Done
-                : throw new FunctionException($"there is no partition {partition}: it cannot be over");
-        }
-        if (CatalogRows.PartitionOf(group, partition).StateIn(group) != GroupState.Leaving)
-            throw new FunctionException($"partition {partition} belongs to the group \"{group.Name}\", which was not deleted");
-        if (epoch > MaxEpoch) throw new FunctionException($"{epoch} is no epoch");
-        if ((RecordReport(group, partition, member, directory) ?? RecordEmptied(group, partition, member)) is not { } updated)
-            return AnswerCode.No;
-        uint highest = CatalogRows.HighestEpoch(rows, group.Name), named = Math.Max(epoch, group.Epoch);
-        if (named > highest) CatalogRows.PutEpoch(rows, group.Name, named);
-        if (named > highest || !ReferenceEquals(updated, group)) Change(rows, updated);
-        return AnswerCode.Done;
-    }
-
     private AnswerCode Forget(ref ByteReader r, Rows rows)
     {
         string name = r.Text();
@@ -254,28 +210,14 @@ internal sealed partial class GroupCatalog(IViewRules? views = null) : IPrimitiv
         Mutants.Swap(Mutant.AbandonedWithoutForce, ref isForced, true);
         if (!isForced) throw new FunctionException($"\"{group.Name}\" was not deleted by force: its members must end it");
         // Its epochs are no longer reported, and replicas that are cut off may still start new ones.
-        uint highest = CatalogRows.HighestEpoch(rows, group.Name);
-        foreach (var p in group.Partitions) highest = Math.Max(highest, group.LastEpochOf(p));
-        CatalogRows.PutEpoch(rows, group.Name, Math.Min(highest + UnknownEpochs, MaxEpoch));
+        uint recorded = CatalogRows.HighestEpoch(rows, group.Name), reserved = group.Partitions.Max(group.LastEpochOf);
+        if (rows.Level < RulesLevel.V6 || recorded < reserved + UnknownEpochs) // one jump covers all partitions of the group
+            CatalogRows.PutEpoch(rows, group.Name, Math.Min(Math.Max(recorded, reserved) + UnknownEpochs, MaxEpoch));
         Change(rows, group, CatalogRows.PartitionOf(group, partition).Abandoned);
         return AnswerCode.Done;
     }
 
-    /// <summary>
-    /// Records a member's report and returns the updated group, or the same instance if it was already recorded. Returns null if the member
-    /// does not hold the partition or has a different data directory, whose predecessor's promises may be lost (storage.md §6.3).
-    /// </summary>
-    private static GroupRow? RecordReport(GroupRow group, int partition, byte member, ulong directory)
-    {
-        var at = CatalogRows.PartitionOf(group, partition);
-        bool isNamed = at.Names(new ReplicaId(member), directory);
-        Mutants.Swap(Mutant.CatalogueAnyDirectory, ref isNamed, at.Names(new ReplicaId(member)));
-        if (!isNamed) return null;
-        if (at.Reported.Contains(member)) return group;
-        return CatalogRows.Replace(group, partition, at with { Reported = [.. at.Reported, member] });
-    }
-
-    private static void Change(Rows rows, GroupRow group)
+    internal static void Change(Rows rows, GroupRow group)
     {
         CatalogRows.Put(rows, CatalogRows.Head(rows)); // its version signals the change
         CatalogRows.Put(rows, group);

@@ -62,13 +62,16 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
     /// <summary>Deleted groups free their capacity, so it counts as usable.</summary>
     private string? ValidateCreate(ref ByteReader r, IReadOnlyList<GroupRow> groups)
     {
-        if (GroupRow.ReadCreate(ref r) is not { PartitionCount: > 0 and <= GroupRow.MaxPartitions } wanted) return null;
+        if (GroupRow.ReadCreate(ref r) is not { PartitionCount: > 0 } wanted) return null;
+        if (wanted.PartitionCount > GroupRow.MaxPartitionsAt(member.Rules.Level)) return null;
         if (wanted.Replicas is < 0 or > GroupRow.MaxReplicas || wanted.Protocol == GroupRow.Gossip) return null;
         if (groups.Any(g => g.Name.Equals(wanted.Name, StringComparison.OrdinalIgnoreCase))) return null;
         if (wanted.IsByKey && member.Rules.Validate(RulesLevel.V4) is { } outdated)
             return $"cannot partition group \"{wanted.Name}\" by key: {outdated}";
         wanted = wanted with { Drained = [.. groups.SelectMany(static g => g.Drained)] };
         var staying = WithPlans(groups.Where(static g => g.State != GroupState.Leaving));
+        if (CatalogSize.Validate(wanted, staying, member.Sessions.Configuration) is { } full)
+            return $"cannot create group \"{wanted.Name}\": {full}";
         var plan = PlanOf(wanted, staying);
         if (plan.Missing.Length == 0) return ValidateMemory(wanted.Name, plan, staying);
         string drained = wanted.Drained.Count > 0 ? $". Member {wanted.Drained[0]} is being drained, and does not count" : "";
@@ -81,7 +84,7 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
         var members = planner.Undrained(wanted).Members;
         if (!members.All(m => planner.IsReachable(m.Id))) wanted = wanted with { Labels = [] };
         var started = new ClusterConfiguration(members.Select(static m => m with { Directory = Math.Max(m.Directory, 1) }));
-        return Placement.Of(wanted, started, static _ => true, others, catalog.Next, Members.Sites);
+        return Placement.Of(wanted, started, static _ => true, others, catalog.Next, Members.Sites, level: member.Rules.Level);
     }
 
     /// <summary>Gives each group that was admitted, and is not placed yet, the partitions that it will probably get.</summary>
@@ -101,7 +104,8 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
     {
         int max = member.PartitionLimits.MaxPartitions;
         var all = others.SelectMany(static g => g.Partitions).Select(static p => p.Wanted).Concat(plan.Partitions).ToList();
-        int held = plan.Partitions.SelectMany(static p => p.Members).Max(m => all.Count(p => p.Find(m.Id) is not null));
+        int held = plan.Partitions.SelectMany(static p => p.Members).DistinctBy(static m => m.Id)
+            .Max(m => all.Count(p => p.Find(m.Id) is not null));
         if (held <= max) return null;
         return $"cannot create group \"{name}\": a member would hold {held} partitions, and a memory budget of "
             + $"{MemoryLimits.Text(member.Options.Memory.Data)} allows {max}. Use fewer partitions, add members, or raise memoryBudget";
@@ -113,6 +117,8 @@ internal sealed class GroupAdmission(Member member, ICatalog catalog, GroupPlann
         if (reason is null && replicas is > 0 and <= GroupRow.MaxReplicas
             && groups.FirstOrDefault(g => g.Name == name) is { State: GroupState.Listed } group)
             reason = new MovePlanner(WithPlans(groups), Members).ValidateGrowth(group with { Replicas = replicas });
+        if (replicas is >= 0 and <= GroupRow.MaxReplicas && groups.FirstOrDefault(g => g.Name == name) is { } present)
+            reason ??= CatalogSize.ValidateResize(present, replicas, groups, member.Sessions.Configuration);
         return reason is null ? null : $"cannot change the replicas of group \"{name}\": {reason}";
     }
 }

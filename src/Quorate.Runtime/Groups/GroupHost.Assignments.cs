@@ -24,12 +24,10 @@ internal sealed partial class GroupHost
     private const long ClearMicros = 50_000;
 
     private readonly Dictionary<int, long> _written = []; // the assignment version that must be durable
-    private readonly SortedSet<int> _kept = [];            // ended partitions whose data is not freed yet
     private readonly HashSet<string> _unknown = [];        // groups of storage levels that this release does not know
     private long _seenCatalog = -1, _seenSaved = -1, _reconcileAt = Instant.Never;
-
-    /// <summary>For each partition, the last command that reported on its assignment. A pending report is not repeated.</summary>
-    private readonly Dictionary<int, long> _reports = [];
+    private readonly AssignmentReports _reports;
+    private readonly EndedReplicas _ended;
 
     private void Reconcile(Instant now)
     {
@@ -37,16 +35,17 @@ internal sealed partial class GroupHost
         if (!isRootNews && _catalog.Version == _seenCatalog && _stores.SavedAssignments == _seenSaved && now.Micros < _reconcileAt) return;
         _rootServed = _member.Sessions.Serving;
         (_seenCatalog, _seenSaved, _reconcileAt) = (_catalog.Version, _stores.SavedAssignments, Instant.Never);
-        if (!_client.IsBusy) _reports.Clear();
         bool usesGroups = _catalog.Version != 0;
         Mutants.Swap(Mutant.FormatRaisedByHolders, ref usesGroups, _member.Store.Assignments.All.Count > 0);
         _member.Store.UsesGroups |= usesGroups; // before the first one is made (partitions.md §8)
         foreach (var group in _catalog.Groups)
+        {
             foreach (var p in group.Partitions) Reconcile(now, group, p);
+            _reports.Flush();
+        }
         foreach (var assignment in _stores.Assignments.ToArray())
             if (assignment.State != AssignmentState.Over && HasEnded(assignment.Partition)) End(assignment, "the partition was deleted");
-        foreach (int over in _kept.ToArray())
-            if (IsWritten(over) && _kept.Remove(over)) _stores.StoreOf(over).Forget(over);
+        if (_ended.Poll()) _reconcileAt = Math.Min(_reconcileAt, now.Micros + ClearMicros);
         FindUnlisted();
     }
 
@@ -104,7 +103,7 @@ internal sealed partial class GroupHost
     private void Join(Instant now, MemberStore store, ReplicaAssignment assignment)
     {
         if (store.Assignments.Find(assignment.Partition) is null) Write(store, assignment);
-        else if (!_kept.Contains(assignment.Partition) && store.TryClear(assignment.Partition, out ulong firstBatch))
+        else if (!_ended.Contains(assignment.Partition) && store.TryClear(assignment.Partition, out ulong firstBatch))
             Write(store, assignment with { FirstBatch = firstBatch });
         else _reconcileAt = Math.Min(_reconcileAt, now.Micros + ClearMicros);
     }
@@ -147,14 +146,7 @@ internal sealed partial class GroupHost
     private void Report(Instant now, GroupOperation operation, int partition, ulong directory, uint epoch = 0)
     {
         _reconcileAt = Math.Min(_reconcileAt, now.Micros + RetryMicros);
-        if (_client.IsPending(_reports.GetValueOrDefault(partition))) return;
-        _reports[partition] = _client.Enqueue(operation, w =>
-        {
-            w.Int32(partition);
-            w.Byte(_member.Options.Self.Value);
-            w.UInt64(directory);
-            if (operation == GroupOperation.Over) w.UInt32(epoch);
-        });
+        _reports.Add(operation, partition, directory, epoch);
     }
 
     private void End(ReplicaAssignment assignment, string reason)
@@ -173,7 +165,7 @@ internal sealed partial class GroupHost
             AnnounceClosed();
         }
         Write(_stores.StoreOf(assignment.Partition), assignment with { State = AssignmentState.Over, Epoch = epoch });
-        _kept.Add(assignment.Partition);
+        _ended.Add(assignment.Partition);
         _io.Notes.Log(LogEvent.Configuration, 1, $"group {assignment.Group}, partition {assignment.Partition}: {reason}");
     }
 

@@ -48,7 +48,8 @@ internal sealed partial class GroupHost
     private void FindUnlisted()
     {
         if (!_member.Sessions.Serving) return;
-        var unlisted = _stores.Assignments.Where(IsUnlisted).Select(static s => (s.Partition, s.Group)).ToArray();
+        HashSet<int> listed = [.. _catalog.Groups.SelectMany(static g => g.Partitions).Select(static p => p.Number)];
+        var unlisted = _stores.Assignments.Where(s => IsUnlisted(s, listed)).Select(static s => (s.Partition, s.Group)).ToArray();
         if (unlisted.AsSpan().SequenceEqual(_unlisted)) return;
         foreach (var (partition, group) in unlisted.Except(_unlisted))
             _io.Notes.Log(LogEvent.Configuration, 2,
@@ -58,7 +59,6 @@ internal sealed partial class GroupHost
         _member.Facts.AnnounceUnlisted(unlisted);
     }
 
-    private bool IsUnlisted(ReplicaAssignment assignment) =>
-        assignment.State == AssignmentState.Begun && !_catalog.IsGone(assignment.Partition)
-        && !_catalog.Groups.Any(g => g.Partitions.Any(p => p.Number == assignment.Partition));
+    private bool IsUnlisted(ReplicaAssignment assignment, HashSet<int> listed) =>
+        assignment.State == AssignmentState.Begun && !_catalog.IsGone(assignment.Partition) && !listed.Contains(assignment.Partition);
 }

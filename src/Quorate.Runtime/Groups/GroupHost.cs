@@ -34,6 +34,7 @@ internal sealed partial class GroupHost
         _stores = new GroupStores(member, member.Linked, io);
         _links = new LinkScheduler(member.PartitionLimits.FetchedMessages);
         _client = new InternalClient(member.Sessions, member.Rules);
+        (_reports, _ended) = (new AssignmentReports(member, _client), new EndedReplicas(_stores, IsWritten));
         Gossip = io.Frontends.GossipOf(member, catalog);
         Losses = new PartitionLossDetector(member, catalog, _client, _stores);
         Primaries = new PrimaryCoordinator(member, catalog, _client);

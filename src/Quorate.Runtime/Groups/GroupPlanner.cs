@@ -227,14 +227,27 @@ internal sealed class GroupPlanner(
     /// </summary>
     private bool Abandon(Instant now, GroupRow group)
     {
-        var stuck = group.Partitions.FirstOrDefault(p => !HasEnded(group, p) && !StuckDeletions.CanEnd(group, p));
-        if (!LastsFor(now, group, stuck is null ? "ends" : $"stuck {stuck.Number}", SettleMicros) || stuck is null) return false;
+        GroupPartition? stuck = null;
+        foreach (var p in group.Partitions) // the waits of all partitions run at the same time
+        {
+            string which = $"{group.Name}/{p.Number}";
+            if (HasEnded(group, p) || StuckDeletions.CanEnd(group, p)) _since.Remove(which);
+            else if (LastsFor(now, which, "stuck", SettleMicros)) stuck ??= p;
+        }
+        _since.Remove(group.Name); // the wait for the clients starts when the last partition has ended
+        if (stuck is null) return false;
         client.Enqueue(GroupOperation.Abandon, w =>
         {
             w.Int32(stuck.Number);
             w.Int64(group.Version);
-        });
+        }, PlanNextPartition);
         return true;
+    }
+
+    /// <summary>Skips the pause before the next check, which would add up to a minute over the partitions of a large group.</summary>
+    private void PlanNextPartition(AnswerCode code)
+    {
+        if (code is AnswerCode.Done or AnswerCode.No) _next = 0;
     }
 
     /// <summary>
@@ -272,13 +285,14 @@ internal sealed class GroupPlanner(
 
     private bool Offer(Instant now, GroupRow group)
     {
-        string? reason = ValidateMembersReady() ?? member.Groups!.ValidateName(group.Name);
+        string? reason = ValidateMembersReady() ?? member.Groups!.ValidateName(group.Name)
+            ?? CatalogSize.Validate(group, catalog.Groups.Where(static g => g.State != GroupState.Wanted), member.Sessions.Configuration);
         if (reason is null && catalog.Next == 1 && !AreAllBound()) return false;
         var members = Undrained(group);
         bool mayStartSmall = member.Rules.Level >= RulesLevel.V1
             && members.Members.All(m => IsReachable(m.Id) || AwayFor(now, m.Id) >= SettleMicros);
         var (plan, trouble) = reason is not null ? new PlacementPlan([], reason)
-            : Placement.Of(group, members, IsReachable, catalog.Groups, catalog.Next, new Sites(LabelsOf), mayStartSmall);
+            : Placement.Of(group, members, IsReachable, catalog.Groups, catalog.Next, new Sites(LabelsOf), mayStartSmall, member.Rules.Level);
         if (plan.Length == 0 && trouble == group.Trouble) return false;
         client.Enqueue(GroupOperation.Offer, w =>
         {
@@ -308,7 +322,7 @@ internal sealed class GroupPlanner(
         var wanted = group with { Name = "", PartitionCount = 1, Replicas = replicas, Partitions = [] };
         var others = catalog.Groups.Select(g => g == group ? g with { Partitions = [.. g.Partitions.Where(other => other != p)] } : g);
         var plan = Placement.Of(wanted, stores.MembersFor(group), id => IsReachable(id) && !group.Drained.Contains(id.Value), [.. others],
-            catalog.Next, new Sites(LabelsOf));
+            catalog.Next, new Sites(LabelsOf), level: member.Rules.Level);
         losses.Lacks[p.Number] = plan.Missing;
         if (plan.Partitions.Length == 0) return false;
         client.Enqueue(GroupOperation.Renew, w =>
@@ -317,7 +331,7 @@ internal sealed class GroupPlanner(
             w.Int64(group.Version);
             w.Sized(plan.Partitions[0].Encode());
             w.Int32(member.Groups!.AboveUnlisted);
-        });
+        }, PlanNextPartition);
         return true;
     }
 
@@ -370,6 +384,7 @@ internal sealed class GroupPlanner(
 
     private string? ValidateSupport(ConfiguredGroup group) => ValidateMembersReady()
         ?? (group.Labels.Count > 0 ? ValidateLabelSupport() : null)
+        ?? (group.Partitions > GroupRow.MaxPartitionsAt(RulesLevel.V5) ? member.Rules.Validate(RulesLevel.V6) : null)
         ?? (group.IsByKey == true ? member.Rules.Validate(RulesLevel.V4) : null);
 
     /// <summary>

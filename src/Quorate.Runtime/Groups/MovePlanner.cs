@@ -216,18 +216,20 @@ internal sealed class MovePlanner
     private Move? NextRebalance()
     {
         Move? best = null;
+        GroupRow? last = null;
+        ConfiguredMember[] members = [];
         var min = (Unsuited: 0, Zone: 0, Rack: 0, Host: 0, Load: 0);
         foreach (var (group, p) in Serving)
         {
             if (!group.Balances || p.IsMoving) continue;
-            var members = _members.Of(group).Members;
+            if (!ReferenceEquals(group, last)) (last, members) = (group, Array.FindAll(_members.Of(group).Members, m => CanHold(group, m)));
             foreach (var m in p.Present.Members)
             {
                 var now = Shared(m, p, m.Id);
                 int suits = _members.AwayFor(m.Id) > 0 || _sites.Suits(group, m.Id) ? 0 : -1; // an unreachable member may have the labels
                 foreach (var coming in members)
                 {
-                    if (!CanReceive(group, p, coming)) continue;
+                    if (!CanJoin(p, coming)) continue;
                     var then = Shared(coming, p, m.Id);
                     int load = _load[coming.Id.Value] - _load[m.Id.Value] + 1; // one replica more is as even as one less
                     var change = (suits, then.Zone - now.Zone, then.Rack - now.Rack, then.Host - now.Host, load);
@@ -245,7 +247,7 @@ internal sealed class MovePlanner
         ((int, int, int), int) min = default;
         foreach (var m in _members.Of(group).Members)
         {
-            if (!CanReceive(group, partition, m)) continue;
+            if (!CanHold(group, m) || !CanJoin(partition, m)) continue;
             var cost = (Shared(m, partition, going), _load[m.Id.Value]);
             if (best is null || cost.CompareTo(min) < 0) (best, min) = (m, cost);
         }
@@ -257,12 +259,15 @@ internal sealed class MovePlanner
 
     private bool IsBarred(GroupPartition p, ConfiguredMember m) => _members.Level < RulesLevel.V1 && p.HasLeft(m.Id, m.Directory);
 
-    private bool CanReceive(GroupRow group, GroupPartition partition, ConfiguredMember m)
+    private bool CanHold(GroupRow group, ConfiguredMember m) =>
+        m.Directory != 0 && _members.AwayFor(m.Id) == 0 && !group.Drained.Contains(m.Id.Value)
+        && _held[m.Id.Value] < Placement.MaxReplicasAt(_members.Level) && _sites.Suits(group, m.Id);
+
+    private bool CanJoin(GroupPartition partition, ConfiguredMember m)
     {
         bool isThere = partition.Names(m.Id);
         Mutants.Swap(Mutant.MoveToWhoHasOne, ref isThere, false);
-        return m.Directory != 0 && !isThere && !IsBarred(partition, m) && _members.AwayFor(m.Id) == 0
-            && !group.Drained.Contains(m.Id.Value) && _held[m.Id.Value] < Placement.MaxReplicas && _sites.Suits(group, m.Id);
+        return !isThere && !IsBarred(partition, m);
     }
 
     /// <summary>Counts the replicas, except <paramref name="going"/>, that share the member's zone, rack and host.</summary>
@@ -293,6 +298,6 @@ internal sealed class MovePlanner
         if (free.Find(m => m.Directory == 0 || _members.AwayFor(m.Id) > 0) is { } away) return head + $"start member {away.Id.Value}";
         if (free.Find(m => IsBarred(partition, m)) is { } former)
             return head + $"member {former.Id.Value} gave it up before, and can take it back when all members run release 0.2.0";
-        return head + $"all others hold {Placement.MaxReplicas} replicas. Add a member";
+        return head + $"all others hold {Placement.MaxReplicasAt(_members.Level)} replicas. Add a member";
     }
 }

@@ -15,7 +15,12 @@ internal readonly record struct PlacementPlan(ClusterConfiguration[] Partitions,
 internal sealed class Placement
 {
     /// <summary>The maximum number of replicas at one member (partitions.md §1).</summary>
-    public const int MaxReplicas = 64;
+    public const int MaxReplicas = 256;
+
+    /// <summary>Gets the maximum number of replicas at one member under a level of rules.</summary>
+    public static int MaxReplicasAt(RulesLevel level) => level >= RulesLevel.V6 ? MaxReplicas : 64;
+
+    private int Capacity { get; init; }
 
     private readonly ConfiguredMember[] _members; // by id
     private readonly Site[] _sites; // of each
@@ -49,8 +54,9 @@ internal sealed class Placement
     /// <param name="sites">The members' locations, or <see langword="null"/> if no member has labels.</param>
     /// <param name="mayStartSmall">Whether a majority of the replicas is enough. <see cref="MovePlanner"/> adds the others later.</param>
     public static PlacementPlan Of(GroupRow wanted, ClusterConfiguration root, Func<ReplicaId, bool> isHere, IReadOnlyList<GroupRow> groups,
-        int next, Sites? sites = null, bool mayStartSmall = false)
+        int next, Sites? sites = null, bool mayStartSmall = false, RulesLevel level = RulesLevel.Initial)
     {
+        int capacity = MaxReplicasAt(level);
         sites ??= new Sites();
         var all = root.Members.Where(m => m.Directory != 0).ToArray();
         int replicas = wanted.Replicas > 0 ? wanted.Replicas : Math.Min(GroupRow.DefaultReplicas, all.Length);
@@ -77,12 +83,12 @@ internal sealed class Placement
         var others = groups.Where(g => !g.Name.Equals(wanted.Name, StringComparison.OrdinalIgnoreCase)).ToList();
         for (int levels = 3; levels >= 0; levels--) // members that are nearly full may leave no choice of hosts, racks or zones
         {
-            var placement = new Placement(here, sites, others, wanted.PartitionCount, next);
+            var placement = new Placement(here, sites, others, wanted.PartitionCount, next) { Capacity = capacity };
             if (!placement.Assign(replicas, levels)) continue;
             placement.SpreadLeaders();
             return new([.. placement._assignments.Select(placement.Configuration)], "");
         }
-        return new([], $"{wanted.PartitionCount} partitions with {replicas} replicas do not fit: a member holds at most {MaxReplicas} " +
+        return new([], $"{wanted.PartitionCount} partitions with {replicas} replicas do not fit: a member holds at most {capacity} " +
             "replicas. Use fewer partitions, add members, or delete groups that nobody needs");
     }
 
@@ -146,7 +152,7 @@ internal sealed class Placement
         (int, int, int, int, int, int) min = default;
         for (int m = 0; m < _members.Length; m++)
         {
-            if (_load[m] >= MaxReplicas || assignments.Contains(m)) continue;
+            if (_load[m] >= Capacity || assignments.Contains(m)) continue;
             var (zone, rack, host) = Shared(m, assignments);
             int together = 0;
             foreach (int other in assignments) together += _together[m, other];

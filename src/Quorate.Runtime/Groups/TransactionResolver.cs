@@ -63,7 +63,7 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
         _next = now.Micros + CheckIntervalMicros;
         _decided.Clear();
         if (now.Micros >= _nextScan && !root.IsPending(_lastFinished)) Scan(now, here);
-        if (_led.Count > 0 || _histories.Count > here.Count) ForgetAbsent(here);
+        if (_led.Count > 0 || _histories.Count > here.Count) ForgetAbsent(member.Groups!);
         for (int i = 0; i < here.Count; i++)
         {
             // Followers keep a history too. Otherwise, each change of leaders would restart the wait.
@@ -96,10 +96,10 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
         }
     }
 
-    private void ForgetAbsent(IReadOnlyList<Partition> here)
+    private void ForgetAbsent(GroupHost host)
     {
-        foreach (int gone in _led.Keys.Where(n => !here.Any(p => p.Number == n && Leads(p))).ToArray()) _led.Remove(gone);
-        foreach (int gone in _histories.Keys.Where(n => !here.Any(p => p.Number == n)).ToArray()) _histories.Remove(gone);
+        foreach (int gone in _led.Keys.Where(n => host.Find(n) is not { } p || !Leads(p)).ToArray()) _led.Remove(gone);
+        foreach (int gone in _histories.Keys.Where(n => host.Find(n) is null).ToArray()) _histories.Remove(gone);
     }
 
     private static bool Leads(Partition partition) => partition.Sessions is { Leading: true, Serving: true };

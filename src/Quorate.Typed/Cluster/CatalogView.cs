@@ -64,7 +64,7 @@ internal sealed class CatalogView(RowStore space) : ICatalog
         if (!space.TryGetRow(PrimitiveKind.Groups, GroupRow.CatalogKey, default, out var row) || row.Version == _version) return;
         long version = row.Version;
         var head = CatalogHead.Read(row.Value);
-        var groups = CatalogRows.All(space.RowsOf(PrimitiveKind.Groups, GroupRow.CatalogKey));
+        var groups = CatalogRows.All(space.RowsOf(PrimitiveKind.Groups, GroupRow.CatalogKey), _groups);
         if (groups.Count != head.Groups) return; // the remaining rows have not been restored yet
         (_head, _groups, _version) = (head, groups, version);
         ReadViews();
@@ -73,6 +73,7 @@ internal sealed class CatalogView(RowStore space) : ICatalog
     private void ReadViews()
     {
         var rows = space.RowsOf(PrimitiveKind.Groups, GroupRow.CatalogKey);
+        foreach (int gone in _views.Keys.Where(_head.IsGone).ToArray()) _views.Remove(gone);
         foreach (var group in _groups)
         {
             if (group.Protocol != GroupRow.PrimaryBackup) continue;

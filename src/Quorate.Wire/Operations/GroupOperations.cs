@@ -37,13 +37,14 @@ internal enum GroupOperation : byte
     /// <summary>
     /// From a member: it has durably recorded its assignment. Int32 partition; Byte member; UInt64 directory. The group is listed once all
     /// members of all its partitions are ready. Answer: Done, or No if the offer was replaced, the group was deleted, or the configuration
-    /// does not list this member and directory.
+    /// does not list this member and directory. From <see cref="RulesLevel.V6"/> on, the fields may be repeated for further partitions,
+    /// and the answer is No if it is No for any of them.
     /// </summary>
     Ready = 5,
 
     /// <summary>
     /// From a member: its replica has permanently ended. The fields of Ready, then UInt32 an epoch above all that it used. Answer: as for
-    /// Ready, and also Done if the partition is already gone.
+    /// Ready, and also Done if the partition is already gone. The fields may be repeated like those of Ready.
     /// </summary>
     Over = 6,
 
@@ -381,7 +382,10 @@ internal sealed record GroupRow
     public static ReadOnlySpan<byte> CatalogKey => "groups"u8;
 
     /// <summary>The maximum number of partitions per group, and the number of hash slots that map names to partitions.</summary>
-    public const int MaxPartitions = 64, Slots = 1024;
+    public const int MaxPartitions = 256, Slots = 1024;
+
+    /// <summary>Gets the maximum number of partitions per group under a level of rules.</summary>
+    public static int MaxPartitionsAt(RulesLevel level) => level >= RulesLevel.V6 ? MaxPartitions : 64;
 
     public const int MaxNameBytes = 64;
 

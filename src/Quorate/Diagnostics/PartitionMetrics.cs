@@ -7,7 +7,7 @@ using Quorate.Storage;
 
 namespace Quorate.Hosting;
 
-/// <summary>The metrics of one partition replica at this member, which has at most 64.</summary>
+/// <summary>The metrics of one partition replica at this member, which has at most 256.</summary>
 /// <param name="Number">The partition's ID, which is never reused.</param>
 /// <param name="Leader">The leader's ID, or 0 if it is unknown.</param>
 internal sealed record PartitionMetrics(string Group, int Number, bool Serving, int Leader, long Applied)
