@@ -50,6 +50,9 @@ public enum WorldKind
 
     /// <summary><see cref="Served"/>, plus clients of groups that are partitioned by key.</summary>
     Keys,
+
+    /// <summary>Complete members of a cluster that grows to many members and partitions, rebalances and shrinks.</summary>
+    Scale,
 }
 
 /// <summary>The options of a run. Together with the seed, they determine it completely.</summary>
@@ -63,8 +66,11 @@ internal sealed record SimOptions
     /// <summary>The length of the fault phase in simulated microseconds, excluding healing.</summary>
     public long FaultMicros { get; init; } = 3_000_000;
 
-    /// <summary>The number of members in a core simulation, or 0 to let the seed choose.</summary>
+    /// <summary>The number of members in a core simulation, or 0 to let the seed choose. A scale simulation grows to it.</summary>
     public int Members { get; init; }
+
+    /// <summary>The number of partitions in a scale simulation.</summary>
+    public int Partitions { get; init; } = Scale.ScaleWorld.DefaultPartitions;
 
     /// <summary>The simulated microseconds within which outstanding requests must complete after a quorum is healed.</summary>
     public long HealMicros { get; init; } = 20_000_000;

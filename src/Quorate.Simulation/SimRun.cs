@@ -26,6 +26,7 @@ internal static class SimRun
             WorldKind.Cas => RunCas(seed, options),
             WorldKind.Served or WorldKind.Typed or WorldKind.Queues or WorldKind.Groups or WorldKind.Rumours => RunServed(seed, options),
             WorldKind.Keys => RunServed(seed, options),
+            WorldKind.Scale => RunScale(seed, options),
             WorldKind.Pbft => RunPbft(seed, options),
             WorldKind.Swim => RunSwim(seed, options),
             WorldKind.Commit => RunCommit(seed, options),
@@ -84,6 +85,13 @@ internal static class SimRun
         var world = new TreeWorld(seed, options);
         return Watch(seed, world.Run, world.Schedule, world.Trace, world.Faults, options.Timeline)
             with { Operations = world.Oracle.Deliveries };
+    }
+
+    private static SimOutcome RunScale(ulong seed, SimOptions options)
+    {
+        var world = new Scale.ScaleWorld(seed, options);
+        return Watch(seed, world.Run, world.Cluster.Schedule, world.Cluster.Fabric.Trace, world.Faults.Tally, options.Timeline)
+            with { Operations = world.Operations };
     }
 
     private static SimOutcome RunServed(ulong seed, SimOptions options)

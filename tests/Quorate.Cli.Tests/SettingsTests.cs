@@ -149,7 +149,7 @@ public class SettingsTests
 
     [Theory]
     [InlineData("groups: '8': a group needs a name: write NAME=PARTITIONS, as in orders=8", "groups=orders 8")]
-    [InlineData("groups: 'orders=65': A group must have 1 to 64 partitions, but 65 were requested.", "groups=orders=65")]
+    [InlineData("groups: 'orders=257': A group must have 1 to 256 partitions, but 257 were requested.", "groups=orders=257")]
     [InlineData("groups: 'orders=8:rafft': A group cannot use the protocol \"rafft\". Use one of raft, ", "groups=orders=8:rafft")]
     [InlineData("groups: 'orders=8:colour=red': unknown group option 'colour': use partitions, ", "groups=orders=8:colour=red")]
     [InlineData("groups: 'orders=8:storage=tape': A group cannot use the storage \"tape\". Use \"disk\"", "groups=orders=8:storage=tape")]

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Quorate.Runtime.Bootstrap;
+using Quorate.Runtime.Groups;
 using Quorate.Wire;
 
 namespace Quorate.Cli.Recover;
@@ -13,8 +14,12 @@ internal static class GroupsText
         var partitioned = groups.All.GroupBy(static p => p.Group.Name).Select(g => $"{g.Key}: {StateOf(groups, [.. g])}");
         var gossip = groups.Catalog.Groups.Where(static g => g.Protocol == GroupRow.Gossip)
             .Select(static g => $"{g.Name}: gossip group, stored in memory, restarts empty");
-        return string.Join(Environment.NewLine,
-            partitioned.Concat(gossip).Select(static (line, index) => (index == 0 ? "  groups      " : "              ") + line));
+        int held = groups.All.Count(static p => p.Copy is not null);
+        string[] excess = held <= Placement.MaxReplicas ? []
+            : [$"this member will hold {held} replicas, and gets no others while it has {Placement.MaxReplicas} or more. "
+                + "Run \"quorate groups balance\" after the other members have joined"];
+        return string.Join(Environment.NewLine, partitioned.Concat(gossip).Concat(excess)
+            .Select(static (line, index) => (index == 0 ? "  groups      " : "              ") + line));
     }
 
     private static string StateOf(SurvivingGroups groups, List<SurvivingPartition> group)

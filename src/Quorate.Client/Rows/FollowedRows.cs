@@ -41,6 +41,15 @@ internal sealed class FollowedRows : IRowFollow
 
     private int Credit { get; init; }
 
+    /// <summary>Gets the bytes of the events that wait for the reader, and whether they have paused the follow.</summary>
+    public (int Bytes, bool IsPaused) Backlog
+    {
+        get
+        {
+            lock (_gate) return (_received.Length, _isPaused);
+        }
+    }
+
     /// <summary>Starts a follow in one partition. With a cancellation token, it waits through outages of any length.</summary>
     /// <param name="partitions">The number of follows that share the credit.</param>
     public static FollowedRows Begin(

@@ -21,6 +21,8 @@ internal sealed class MergedFollow(int partitions, Func<int, FollowedRows> begin
     /// <summary>The partition whose events are taken next, so that all get their turn.</summary>
     private int _next;
 
+    public IReadOnlyList<FollowedRows> Parts => _follows;
+
     public async ValueTask<ByteWriter> TakeAsync(CancellationToken cancellationToken)
     {
         _merge.Output.Trim(BatchBytes / 4);

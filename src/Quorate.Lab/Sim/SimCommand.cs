@@ -29,11 +29,7 @@ internal static class SimCommand
         var scenario = Flag.Optional<FileInfo>("--scenario", "FILE", "Run a scenario file and print the result");
         var trace = Flag.Switch("--trace", "Print every event; use it with --scenario or --seed");
         var picture = Flag.Optional<FileInfo>("--picture", "FILE", "Write a diagram of a single run to this HTML file");
-        var output = new Option<DirectoryInfo>("--out")
-        {
-            Description = "Directory for the scenario and diagram of a failed run",
-                DefaultValueFactory = _ => new DirectoryInfo("quorate-sim"), HelpName = "DIR",
-        };
+        var output = OutputOption();
         var shrink = Flag.Seconds("--shrink-seconds", 60, "Time limit for shrinking a failed run; 0 disables shrinking");
         var mutants = new Option<string?>("--mutants")
         {
@@ -42,9 +38,11 @@ internal static class SimCommand
         };
         var coverage = Flag.Switch("--coverage",
             "Build with coverage counters and report which rules, messages, roles and faults the seeds exercised");
+        var scale = new ScaleFlags();
         var command = new Command("sim", "Run deterministic simulations. Each simulated cluster (a world) suffers crashes, network "
             + "partitions, and lost or torn disk writes, while all invariants are checked.")
-            { seed, seeds, protocol, world, seconds, workers, scenario, trace, picture, output, shrink, mutants, coverage };
+            { seed, seeds, protocol, world, scale.Members, scale.Partitions, seconds, workers, scenario, trace, picture, output, shrink,
+                mutants, coverage };
         command.SetAction(parsed => Interrupt.Run(cancelled =>
         {
             if (parsed.GetResult(mutants) is not null) return Task.FromResult(MutantsReport.Run(parsed.GetValue(mutants) ?? "", Math.Max(1, parsed.GetValue(workers)), cancelled));
@@ -62,7 +60,7 @@ internal static class SimCommand
             if (parsed.GetValue(picture) is not null && !single && parsed.GetValue(scenario) is null)
                 throw new CommandException("--picture: needs one seed; add --seed N or --scenario FILE");
             if (parsed.GetValue(scenario) is { } file) return Task.FromResult(Play(file, tracing, parsed.GetValue(picture)));
-            var options = new SimOptions { FaultMicros = (long)(parsed.GetValue(seconds) * 1e6) };
+            var options = scale.Apply(parsed, parsed.GetValue(world), new() { FaultMicros = (long)(parsed.GetValue(seconds) * 1e6) });
             if (parsed.GetValue(coverage) && parsed.GetValue(protocol) == "swim")
                 throw new CommandException("--coverage: not available for swim; choose another --protocol");
             if (parsed.GetValue(coverage) && wanted.Of(from, options).World == WorldKind.Commit)
@@ -74,6 +72,12 @@ internal static class SimCommand
         }));
         return command;
     }
+
+    private static Option<DirectoryInfo> OutputOption() => new("--out")
+    {
+        Description = "Directory for the scenario and diagram of a failed run",
+        DefaultValueFactory = _ => new DirectoryInfo("quorate-sim"), HelpName = "DIR",
+    };
 
     internal static (ulong From, ulong To) ParseSeeds(string text)
     {

@@ -66,7 +66,7 @@ internal sealed class SimFailures(DirectoryInfo folder, double seconds, Cancella
 
     private void ShrinkAndSave(SimOutcome outcome, SimOptions options, Action<string> print, Action<string> doing)
     {
-        if (options.World == WorldKind.Commit) return; // the trace is sufficient
+        if (options.World is WorldKind.Commit or WorldKind.Scale) return; // the trace is sufficient
         if (options.World is WorldKind.Pbft or WorldKind.Swim or WorldKind.Convergent or WorldKind.Tree)
         {
             // The faults and requests of these worlds cannot be removed one by one.

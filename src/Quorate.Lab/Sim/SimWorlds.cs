@@ -20,6 +20,7 @@ internal sealed class SimWorlds
             "pbft" => ["busy", "served", "typed", "queues"],
             "primary-backup" => ["core", "calm", "busy"],
             "2pc" or "3pc" or "3pc-cut" or "swim" or "gossip" => [],
+            "totem" => [.. Names.Except(["tree", "scale"])],
             _ => [.. Names.Except(["tree"])],
         };
         if (world is not null && !supported.Contains(world))
@@ -39,6 +40,7 @@ internal sealed class SimWorlds
             (_, "queues") => _ => WorldKind.Queues,
             (_, "groups") => _ => WorldKind.Groups,
             (_, "keys") => _ => WorldKind.Keys,
+            (_, "scale") => _ => WorldKind.Scale,
             (_, "rumours") => _ => WorldKind.Rumours,
             (_, "tree") => _ => WorldKind.Tree,
             (_, "calm") => _ => WorldKind.Calm,
@@ -55,7 +57,8 @@ internal sealed class SimWorlds
             "raft", "multi-paxos", "zab", "totem", "caspaxos", "pbft", "primary-backup", "2pc", "3pc", "3pc-cut", "swim", "gossip",
         ];
 
-    public static string[] Names { get; } = ["core", "calm", "busy", "served", "typed", "queues", "groups", "keys", "rumours", "tree"];
+    public static string[] Names { get; } =
+        ["core", "calm", "busy", "served", "typed", "queues", "groups", "keys", "rumours", "tree", "scale"];
 
     public SimOptions Of(ulong seed, SimOptions options) => options with { World = _kindOf(seed), Protocol = _core };
 
@@ -84,6 +87,7 @@ internal sealed class SimWorlds
         WorldKind.Swim => "--protocol swim",
         WorldKind.Commit => "--protocol " + options.Protocol,
         WorldKind.Convergent => "--protocol gossip",
+        WorldKind.Scale => $"--protocol {options.Protocol} --world scale --members {options.Members} --partitions {options.Partitions}",
         _ => (options is { Protocol: "raft", World: not WorldKind.Core } ? "" : $"--protocol {options.Protocol} ") + "--world " + KeywordOf(options.World),
     };
 }

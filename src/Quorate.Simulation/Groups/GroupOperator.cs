@@ -16,6 +16,9 @@ internal sealed class GroupOperator : SingleCoreClient
     /// <summary>The number of unanswered commands.</summary>
     public int Open { get; private set; }
 
+    /// <summary>The number of successful commands.</summary>
+    public int Done { get; private set; }
+
     /// <summary>The last refusal, or an empty string.</summary>
     public string Refusal { get; private set; } = "";
 
@@ -53,6 +56,8 @@ internal sealed class GroupOperator : SingleCoreClient
         w.Byte((byte)member);
     });
 
+    public void Balance() => Submit(GroupOperation.Balance, static w => w.Bool(true));
+
     public void Leave()
     {
         Core.Close();
@@ -77,7 +82,8 @@ internal sealed class GroupOperator : SingleCoreClient
         internal override void OnAnswer(AnswerCode code, ref ByteReader rest)
         {
             owner.Open--;
-            if (code != AnswerCode.Done) owner.Refusal = $"{operation}: {code} {rest.Text()}";
+            if (code == AnswerCode.Done) owner.Done++;
+            else owner.Refusal = $"{operation}: {code} {rest.Text()}";
         }
 
         protected internal override void OnOutcomeUnknown(string reason) => owner.Open--;

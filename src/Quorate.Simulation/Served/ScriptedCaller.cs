@@ -50,6 +50,9 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
 
     public int SessionMillis { get; init; } = 3_000;
 
+    /// <summary>Gets the source of the addresses for a partition, or <see langword="null"/> if all partitions use the same.</summary>
+    public Func<int, IReadOnlyList<string>>? ServersOf { get; init; }
+
     /// <summary>Gets a value indicating whether the script has ended.</summary>
     public bool IsDone => _script is null;
 
@@ -65,6 +68,15 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
     {
         foreach (var core in _cores.Values) core.Close();
         Run([]);
+    }
+
+    /// <summary>Ends the session in one partition. A later request opens a new one.</summary>
+    public IEnumerable<Step> Leave(int partition)
+    {
+        var core = _cores[partition];
+        core.Close();
+        yield return () => core.IsClosed;
+        _cores.Remove(partition);
     }
 
     public Step Pause(long micros)
@@ -135,7 +147,8 @@ internal sealed class ScriptedCaller(SimFabric fabric, IReadOnlyList<string> ser
         if (_cores.TryGetValue(partition, out var core)) return core;
         var settings = new ClientSettings
         {
-            Servers = servers, Name = name, SessionTimeoutMillis = SessionMillis, Partition = partition, Seed = seed + (ulong)partition,
+            Servers = ServersOf?.Invoke(partition) ?? servers, Name = name, SessionTimeoutMillis = SessionMillis, Partition = partition,
+            Seed = seed + (ulong)partition,
         };
         _cores.Add(partition, core = new ClientCore(Network, settings, this));
         core.BeginTurn(Now);

@@ -61,6 +61,15 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     /// <summary>Gets or sets the factory of its gossip groups, which gets the real host. It takes effect at the next start.</summary>
     public Func<IGossipHost, GossipGroups>? Gossip { get; set; }
 
+    /// <summary>Gets the maximum size of a log entry.</summary>
+    public int EntryBytes { get; init; } = MaxEntryBytes;
+
+    /// <summary>Gets the size of a journal segment, which is doubled for PBFT.</summary>
+    public int SegmentBytes { get; init; } = 256 * 1024;
+
+    /// <summary>Gets its <see cref="SessionOptions.EndSlice"/>.</summary>
+    public int EndSlice { get; init; } = 2;
+
     public SimNetwork Network { get; }
     public override bool Alive => _member is not null;
     public Member Member => _member!;
@@ -257,8 +266,8 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         DataDirectory = "/data",
         Level = _world.Level,
         Self = new ReplicaId((byte)Number),
-        SegmentBytes = (_world.Keys is null ? 256 : 512) * 1024,
-        MaxEntryBytes = _world.Keys is null ? MaxEntryBytes : 64 * 1024,
+        SegmentBytes = (_world.Keys is null ? 1 : 2) * SegmentBytes,
+        MaxEntryBytes = _world.Keys is null ? EntryBytes : 64 * 1024,
         SnapshotDueBytes = _world.SnapshotBytes,
         RecentBytes = _world.RecentBytes,
         Prepared = _world.Keys is not null,
@@ -268,7 +277,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
 
     private AgreementOptions Agreement => new()
     {
-        ServeWithoutLeaderMicros = ServeMicros, MaxEntryBytes = MaxEntryBytes, TrailingBytes = _world.TrailingBytes, CheckpointEvery = 8,
+        ServeWithoutLeaderMicros = ServeMicros, MaxEntryBytes = EntryBytes, TrailingBytes = _world.TrailingBytes, CheckpointEvery = 8,
         SnapshotBytes = _world.SnapshotBytes, Election = _world.Election, Rules = _world.Keys?.Group?.Rules ?? new(),
     };
 
@@ -290,8 +299,8 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         Peers = FrameFilter is null ? null : new PeerTap(Network, FrameFilter),
         Sessions = FrameLimits with
         {
-            ServeWithoutLeaderMicros = ServeMicros, MaxEntryBytes = MaxEntryBytes, StreamWindowBytes = MaxEntryBytes + 1024,
-            MaxTimeoutMillis = LongestTimeoutMillis, EndSlice = 2,
+            ServeWithoutLeaderMicros = ServeMicros, MaxEntryBytes = EntryBytes, StreamWindowBytes = EntryBytes + 1024,
+            MaxTimeoutMillis = LongestTimeoutMillis, EndSlice = EndSlice,
         },
     };
 }

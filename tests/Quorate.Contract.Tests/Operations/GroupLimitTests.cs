@@ -8,17 +8,17 @@ public sealed partial class GroupLimitTests
     /// <summary>A creation that restarts gives its partitions new numbers.</summary>
     [Theory]
     [InlineData("raft"), InlineData("multi-paxos"), InlineData("zab"), InlineData("primary-backup")]
-    public async Task Three_members_create_64_partitions_without_a_restart_and_refuse_one_more(string protocol)
+    public async Task Three_members_create_256_partitions_without_a_restart_and_refuse_one_more(string protocol)
     {
         using var cluster = Procedures.StartCluster(3);
         await using var client = cluster.Connect();
-        await client.Groups.CreateAsync("large", new QuorateGroupOptions { Partitions = 64, Protocol = protocol });
-        var metrics = await cluster[0].UntilAsync("/metrics", response => PartitionNumber().Count(response.Body) == 64);
-        Assert.Equal(Enumerable.Range(1, 64), PartitionNumber().Matches(metrics.Body).Select(m => int.Parse(m.Groups[1].Value)).Order());
+        await client.Groups.CreateAsync("large", new QuorateGroupOptions { Partitions = 256, Protocol = protocol });
+        var metrics = await cluster[0].UntilAsync("/metrics", response => PartitionNumber().Count(response.Body) == 256);
+        Assert.Equal(Enumerable.Range(1, 256), PartitionNumber().Matches(metrics.Body).Select(m => int.Parse(m.Groups[1].Value)).Order());
 
         var small = new QuorateGroupOptions { Partitions = 1 };
         var refusal = await Assert.ThrowsAsync<InvalidOperationException>(() => client.Groups.CreateAsync("more", small));
-        Assert.Contains("a member holds at most 64 replicas", refusal.Message);
+        Assert.Contains("a member holds at most 256 replicas", refusal.Message);
         Assert.Equal("large", Assert.Single(await client.Groups.ListAsync()).Name);
     }
 
@@ -29,7 +29,7 @@ public sealed partial class GroupLimitTests
         var clients = cluster.Members().Select(member => cluster.Connect(options => options.ConnectionString = member.Address)).ToArray();
         await Task.WhenAll(clients.Select(client => client.Groups.ListAsync()));
         var failures = await Task.WhenAll(clients.Select((client, i) => Record.ExceptionAsync(
-            () => client.Groups.CreateAsync($"g{i}", new QuorateGroupOptions { Partitions = 33 }).WaitAsync(Wait.Timeout))));
+            () => client.Groups.CreateAsync($"g{i}", new QuorateGroupOptions { Partitions = 129 }).WaitAsync(Wait.Timeout))));
         Assert.Single(failures, failure => failure is null);
         Assert.Equal(2, failures.Count(failure => failure is InvalidOperationException && failure.Message.Contains("do not fit")));
         Assert.Single(await clients[0].Groups.ListAsync());

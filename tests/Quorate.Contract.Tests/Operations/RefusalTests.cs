@@ -4,8 +4,8 @@ namespace Quorate.Contract.Tests.Operations;
 public sealed class RefusalTests(SharedCluster shared) : SharedClusterTest(shared)
 {
     [Theory]
-    [InlineData("--partitions 0", "must have 1 to 64 partitions")]
-    [InlineData("--partitions 65", "must have 1 to 64 partitions")]
+    [InlineData("--partitions 0", "must have 1 to 256 partitions")]
+    [InlineData("--partitions 257", "must have 1 to 256 partitions")]
     [InlineData("--partitions 61", "do not fit")]
     [InlineData("--replicas 4", "4 replicas need 4 members, and the cluster has 3")]
     [InlineData("--replicas 9", "9 replicas need 9 members")]

@@ -15,7 +15,7 @@ public sealed class GroupManagementTests
             Run(0, "created group", ["groups", "create", "orders", "--partitions", "1", .. servers]);
             Run(0, "", ["map", "put", "stock", "bolts", "17", "--group", "orders", .. servers]);
             Run(1, "nothing was changed", ["members", "remove", "3", .. http]);
-            Run(1, "do not fit", ["groups", "create", "large", "--partitions", "64", .. servers]);
+            Run(1, "do not fit", ["groups", "create", "large", "--partitions", "256", .. servers]);
             Run(1, "there is no other member", ["groups", "set", "orders", "--replicas", "4", .. servers]);
             Run(0, "done", ["members", "keep", "3", .. http]);
             Run(1, "not in the configuration", ["members", "keep", "9", .. http]);

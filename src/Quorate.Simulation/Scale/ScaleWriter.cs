@@ -1,0 +1,82 @@
+using Quorate.Simulation.Served;
+using Quorate.Wire;
+
+namespace Quorate.Simulation.Scale;
+
+/// <summary>
+/// A client that visits its partitions in turn. Each visit opens a session, reads every key that was acknowledged in that partition, and
+/// adds a key. The write requires that the key is absent, so it fails if a retry is applied twice.
+/// </summary>
+internal sealed class ScaleWriter
+{
+    private const long PauseMicros = 250_000;
+    private static readonly byte[] s_map = "ledger"u8.ToArray();
+    private readonly ScriptedCaller _caller;
+    private readonly SortedDictionary<int, List<long>> _acknowledged = [];
+    private readonly Queue<int> _urgent = new(), _rotation = new();
+    private long _lastKey;
+
+    public ScaleWriter(ScaleCluster cluster, int number, ulong seed)
+    {
+        _caller = new ScriptedCaller(cluster.Fabric, [], cluster.NewClock(), "writer" + number, seed)
+        {
+            ServersOf = partition => cluster.Partitions.FirstOrDefault(p => p.Number == partition) is not { } row ? cluster.Servers
+                : [.. cluster.Members.Where(m => row.Names(ScaleCluster.IdOf(m))).Select(static m => m.ClientAddress)],
+        };
+        _caller.Run(Script());
+    }
+
+    /// <summary>Gets the number of reads and writes that were answered and checked.</summary>
+    public long Operations { get; private set; }
+
+    /// <summary>Gets whether each partition had a complete visit after <see cref="Add"/> or <see cref="Audit"/>.</summary>
+    public bool IsCurrent => _urgent.Count == 0;
+
+    public void Add(int partition)
+    {
+        _acknowledged.Add(partition, []);
+        _urgent.Enqueue(partition);
+        _rotation.Enqueue(partition);
+    }
+
+    /// <summary>Visits all partitions without pauses.</summary>
+    public void Audit()
+    {
+        foreach (int partition in _acknowledged.Keys) _urgent.Enqueue(partition);
+    }
+
+    private IEnumerable<Step> Script()
+    {
+        while (true)
+        {
+            if (IsCurrent) yield return _caller.Pause(PauseMicros);
+            bool isUrgent = _urgent.TryPeek(out int partition);
+            if (!isUrgent && !_rotation.TryDequeue(out partition)) continue;
+            if (!isUrgent) _rotation.Enqueue(partition);
+            int before = _acknowledged[partition].Count;
+            foreach (var step in Visit(partition).Concat(_caller.Leave(partition))) yield return step;
+            if (isUrgent && _acknowledged[partition].Count > before) _urgent.Dequeue();
+        }
+    }
+
+    private IEnumerable<Step> Visit(int partition)
+    {
+        var keys = _acknowledged[partition];
+        var reads = keys.ConvertAll(key => _caller.Read(partition, s_map, DataOperation.Get, w => w.Sized(MapChange.KeyOf(key))));
+        yield return ScriptedCaller.All(reads);
+        foreach (var (key, read) in keys.Zip(reads))
+        {
+            if (read.Code is null) yield break;
+            if (!read.IsDone || !read.Rest.AsSpan().EndsWith(MapChange.KeyOf(key)))
+                throw new BreachException("NothingIsLost", $"partition {partition} acknowledged key {key}, and now answers {read}");
+            Operations++;
+        }
+        byte[] next = MapChange.KeyOf(++_lastKey);
+        var write = _caller.Change(partition, s_map, new MapChange(DataAction.Set, next, next, DataCondition.IsAbsent));
+        yield return write.IsOver;
+        if (write.Code is null) yield break;
+        if (!write.IsDone) throw new BreachException("AppliedOnce", $"partition {partition} answers {write} for the new key {_lastKey}");
+        keys.Add(_lastKey);
+        Operations++;
+    }
+}

@@ -1,0 +1,78 @@
+using Quorate.Runtime.Groups;
+using Quorate.Tests;
+using Quorate.Wire;
+
+namespace Quorate.Simulation.Tests.Groups;
+
+/// <summary>Clusters with many members and partitions.</summary>
+[Trait("Tier", "Slow")]
+public class ScaleTests
+{
+    [Fact]
+    public void A_cluster_grows_rebalances_and_shrinks_under_faults()
+    {
+        Check(12, 24);
+        if (Amounts.Full) Check(50, 1_000);
+
+        static void Check(int members, int partitions)
+        {
+            var outcome = SimRun.Run(1, new SimOptions { World = WorldKind.Scale, Members = members, Partitions = partitions });
+            Assert.True(outcome.Broken is null, outcome.Detail);
+            Assert.True(outcome.Faults > 0 && outcome.Operations > 3 * partitions);
+        }
+    }
+
+    /// <summary>The small journal of the simulation holds about 60 logs.</summary>
+    [Theory, InlineData(GroupRow.Disk), InlineData(GroupRow.Mapped), InlineData(GroupRow.Memory)]
+    public void Deleted_groups_leave_no_logs_in_the_journal(string storage)
+    {
+        var world = new NeighborWorld(1);
+        world.Start();
+        var member = world.Members[0];
+        for (int round = 0; round < 5; round++)
+        {
+            world.Operator.Create($"g{round}", "raft", 25, storage: storage);
+            world.Until(() => member.Member.Groups!.All.Count(static p => p.Sessions.Serving) == 25, "all partitions serve");
+            world.Operator.Delete($"g{round}");
+            world.Until(() => member.Member.Groups!.All.Count == 0 && member.Store!.Journal.PartitionNumbers.Count() == 1, "they are gone");
+        }
+        member.LosePower();
+        member.Start();
+        world.Until(() => member.Member.Serving, "the member serves again");
+        Assert.Equal([0], member.Store!.Journal.PartitionNumbers);
+    }
+
+    [Fact]
+    public void The_partitions_of_a_forced_deletion_do_not_wait_one_after_the_other()
+    {
+        var world = new NeighborWorld(3);
+        world.Start();
+        world.Operator.Create("shop", "raft", 54, replicas: 2);
+        world.Until(() => world.Group is { State: GroupState.Listed }, "the group is listed");
+        world.Members[2].Kill();
+        long start = world.Schedule.NowMicros;
+        world.Operator.ForceDelete("shop");
+        world.Until(() => world.Group is { State: GroupState.Leaving } g && g.Partitions.All(static p => p.HasEnded), "all have ended");
+        Assert.InRange(world.Schedule.NowMicros - start, 2_000_000, 6_000_000); // simulated time
+    }
+
+    [Fact]
+    public void The_largest_admitted_catalog_fits_its_limit_after_every_partition_has_moved()
+    {
+        var root = new ClusterConfiguration(
+            Enumerable.Range(1, 3).Select(static i => new ConfiguredMember(new ReplicaId((byte)i), 1, true, $"{i}:1".PadLeft(100, 'h'))));
+        var moved = new GroupPartition(1, root, [1, 2, 3]) { PresentAt = 1, LastEpoch = 1 };
+        var groups = new List<GroupRow>();
+        for (int size = GroupRow.MaxPartitions; size > 0; size /= 2)
+            while (CatalogSize.Validate(Wanted(size), groups, root) is null)
+                groups.Add(Wanted(size) with { Partitions = [.. Enumerable.Repeat(moved, size)] });
+        Assert.InRange(groups.Sum(static g => g.Encode().Length), CatalogSize.MaxBytes / 10 * 9, CatalogSize.MaxBytes);
+        Assert.Contains("would exceed 2 MiB", CatalogSize.ValidateResize(groups[0], 4, groups, root), StringComparison.Ordinal);
+        Assert.Null(CatalogSize.ValidateResize(groups[0], 2, [.. groups, Wanted(256)], root));
+
+        GroupRow Wanted(int partitions) => new()
+        {
+            Name = $"g{groups.Count}", State = GroupState.Wanted, Protocol = "raft", PartitionCount = partitions, Replicas = 0, Epoch = 1,
+        };
+    }
+}
