@@ -38,7 +38,8 @@ public sealed class WideGroupTests
         {
             foreach (var (name, partitions) in groups)
             {
-                await before.Groups.CreateAsync(name, new() { Partitions = partitions, Replicas = 1, PartitionBy = QuoratePartitionBy.Key });
+                var options = new QuorateGroupOptions { Partitions = partitions, Replicas = 1, PartitionBy = QuoratePartitionBy.Key };
+                await before.Groups.CreateAsync(name, options, limit.Token);
                 await Task.WhenAll(s_keys.Select(key => before.GetGroup(name).GetMap<string, int>("stock").SetAsync(key, 1)));
             }
         }
