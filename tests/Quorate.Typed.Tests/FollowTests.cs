@@ -220,4 +220,36 @@ public class FollowTests
         Assert.All(followers, f => Assert.Equal(10, f.Heard.Count));
         Assert.Equal($"{version} a=1.", followers[^1].AwaitEvent(9));
     }
+
+    [Fact]
+    public void A_topic_resumes_at_a_member_that_had_no_follows()
+    {
+        var stage = new TypedStage(3);
+        var writer = stage.Connect(stage.Leader);
+        long subscribed = writer.Changed(1, "M", ("a", "1"));
+        long before = writer.Changed(2, "M", ("a", "2"));
+        writer.Command(3, 0, PrimitiveKind.Topic, "T", (byte)RecordOperation.Append, w =>
+        {
+            default(FenceMark).Write(w);
+            w.Text("news");
+        });
+        stage.Street.Run(20);
+
+        var subscriber = stage.Connect(stage.Follower);
+        foreach (long version in new[] { subscribed, before })
+        {
+            subscriber.Send(ClientFrame.Follow, w =>
+            {
+                w.Int64(version); // also serves as the id
+                w.Int64(0);
+                w.Int64(version);
+                w.Byte((byte)PrimitiveKind.Topic);
+                w.Text("T");
+                w.Sized([]);
+                w.Sized([]);
+            });
+            Assert.Equal((before, version == before), subscriber.AwaitFollowing(version));
+            Assert.EndsWith("news.", subscriber.AwaitEvent(version), StringComparison.Ordinal);
+        }
+    }
 }

@@ -124,10 +124,13 @@ internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) :
     {
         using var followed = follow;
         using var either = CancellationTokenSource.CreateLinkedTokenSource(subscribed, cancellationToken);
-        while (true)
+        for (long previous = 0; ;)
         {
             foreach (var message in messages)
             {
+                if (message.Position <= previous) next = 1; // the topic was deleted
+                previous = message.Position;
+
                 // A message that was published during the subscription may arrive although it was already counted.
                 yield return message with { Missed = Math.Max(0, message.Position - next) };
                 next = message.Position + 1;

@@ -50,8 +50,10 @@ internal sealed class ConnectionFollows(FramedConnection client)
             _follows.Add(id, follow);
             client.Frontend.Metrics.Watches++;
             bool continues = version >= _feed.Recent.Since && version <= applied;
-            WriteFollowing(id, continues ? version : applied, continues);
-            if (!continues) return true;
+            bool resumesTopic = kind == PrimitiveKind.Topic && version > 0 && version <= applied; // from the oldest retained message
+            if (!continues) version = resumesTopic ? _feed.Recent.Since : applied;
+            WriteFollowing(id, version, continues);
+            if (!continues && !resumesTopic) return true;
             long next = _feed.Recent.FirstAfter(version, follow.Range);
             if (next < _feed.Recent.End) MarkLate(follow, next);
             SendLate();

@@ -1,5 +1,6 @@
 using Quorate.Primitives;
 using Quorate.Runtime.Frontends;
+using Quorate.Wire;
 
 namespace Quorate.Typed;
 
@@ -13,11 +14,16 @@ internal sealed class FollowFeed(ClientResources shares)
     private long _version;
     private bool _isDisconnected, _sharesMemory;
 
+    /// <summary>Whether the member has served this state. Until then, a snapshot may replace it without notice.</summary>
+    private bool _hasServed;
+
     public RecentChanges Recent { get; set; } = new();
     public RowFollows Follows { get; } = new();
 
     public void Add(in RowChange change)
     {
+        // A subscriber of another member may resume here, and cannot recover messages by listing. A message has a version to itself.
+        if (_hasServed && change is { Kind: PrimitiveKind.Topic, Exists: true }) KeepChanges(change.Version - 1);
         if (!Recent.IsEnabled) return;
         if (change.Version != _version) CompleteVersion();
         _version = change.Version;
@@ -62,12 +68,16 @@ internal sealed class FollowFeed(ClientResources shares)
     /// </summary>
     public void OnAllDisconnected()
     {
-        if (_isDisconnected) Recent.Clear();
+        if (_isDisconnected)
+        {
+            Recent.Clear();
+            _hasServed = false;
+        }
         _isDisconnected = true;
         ShareMemory(false);
     }
 
-    public void OnServing() => _isDisconnected = false;
+    public void OnServing() => (_isDisconnected, _hasServed) = (false, true);
 
     /// <summary>Keeps changes from the specified version on, unless it does so already.</summary>
     public void KeepChanges(long version)

@@ -29,6 +29,21 @@ public sealed class FailoverTests : IDisposable
     }
 
     [Fact]
+    public async Task The_only_subscriber_of_a_topic_misses_nothing_when_its_member_fails()
+    {
+        var leader = _cluster.Ensemble.Leader(60);
+        var follower = _cluster.Ensemble.Members.First(member => member != leader);
+        await using var subscriber = _cluster.Connect(options => options.ConnectionString = follower.Address);
+        await using var publisher = _cluster.Connect(options => options.ConnectionString = leader.Address);
+        var messages = await subscriber.GetTopic<int>("news").SubscribeAsync(Stop);
+        follower.Pause();
+        for (int i = 0; i < 20; i++) await publisher.GetTopic<int>("news").PublishAsync(i, Stop);
+        follower.Kill();
+        var received = await messages.Take(20).Select(message => (message.Value, message.Missed)).ToArrayAsync(Stop);
+        Assert.Equal(Enumerable.Range(0, 20).Select(i => (i, 0L)), received);
+    }
+
+    [Fact]
     public async Task A_stopping_member_hands_over_its_gossip_and_a_removed_entry_does_not_come_back()
     {
         await SharedCluster.CreateGroupsAsync(_cluster);

@@ -35,8 +35,9 @@ public sealed class RememberedChangesTests(SingleMember member) : IClassFixture<
         await topic.PublishAsync(new byte[2 * MiB], stop);
         Assert.Equal(1, (await beyond.NextAsync()).Position);
         await log.WaitForAsync(2005, "Topic");
-        await topic.PublishAsync([], stop);
-        Assert.True(await beyond.NextAsync() is { Position: 65, Missed: 63 });
+        var oldestRetained = await beyond.NextAsync();
+        Assert.InRange(oldestRetained.Position, 3, 5);
+        Assert.Equal(oldestRetained.Position - 2, oldestRetained.Missed);
         Assert.Equal("large", (await changes.NextAsync()).Key);
         MapChange<string, byte[]>[] differences = [await changes.NextAsync(), await changes.NextAsync()];
         Assert.Contains(differences, change => change is { Key: "changed", Entry.Value: [2] });
