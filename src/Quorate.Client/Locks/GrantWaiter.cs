@@ -113,7 +113,8 @@ internal class GrantWaiter(PartitionClient client, PrimitiveKind kind, string na
         return true;
     }
 
-    private void Cancel(CancellationToken cancellationToken)
+    /// <summary>Ends the wait because the caller's token was canceled. Called on any thread.</summary>
+    protected virtual void Cancel(CancellationToken cancellationToken)
     {
         if (_granted?.TrySetCanceled(cancellationToken) == true) client.End(this, at => at.Core.Waiters.Leave(this));
     }

@@ -10,10 +10,14 @@ public abstract class QuorateBarrier
     public virtual string Name => throw new NotSupportedException();
 
     /// <summary>Signals that this participant has reached the barrier, and waits until all participants are waiting there.</summary>
-    /// <param name="cancellationToken">A token that cancels the wait. A canceled caller no longer counts as waiting.</param>
+    /// <param name="cancellationToken">
+    /// A token that cancels the wait. A call that throws <see cref="OperationCanceledException"/> was not counted. If the barrier opens
+    /// before the cancellation reaches the members, the call returns normally.
+    /// </param>
     /// <returns>
     /// The phase number. It is the same for all participants that are released together, and greater than any earlier phase number.
     /// </returns>
     /// <exception cref="QuorateLostException">The session was lost during the wait.</exception>
+    /// <exception cref="QuorateOutcomeUnknownException">No member confirmed a cancellation, so the caller may have counted.</exception>
     public virtual Task<long> SignalAndWaitAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 }

@@ -18,7 +18,7 @@ internal sealed class BarrierPrimitive : IPrimitive
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) => (BarrierOperation)operation switch
     {
         BarrierOperation.Arrive => Arrive(arguments.Int32(), rows, answer),
-        BarrierOperation.Leave => Leave(arguments.Int64(), rows),
+        BarrierOperation.Leave => Leave(arguments.Int64(), rows, answer),
         _ => answer.Refuse("a barrier has no such command"),
     };
 
@@ -49,11 +49,12 @@ internal sealed class BarrierPrimitive : IPrimitive
         return AnswerCode.Done;
     }
 
-    private static AnswerCode Leave(long number, Rows rows)
+    private static AnswerCode Leave(long number, Rows rows, ByteWriter answer)
     {
         Span<byte> key = stackalloc byte[ArrivalBytes];
         RowKeys.Tagged(key, Arrival, rows.Session, number);
         if (!rows.TryGet(key, out var row)) return AnswerCode.NotHeld;
+        if (rows.Level >= RulesLevel.V6) answer.Int64(PhaseOf(row));
         rows.Delete(key);
         if (PhaseOf(row) == 0) StopWaiting(row.Created, rows);
         return AnswerCode.Done;

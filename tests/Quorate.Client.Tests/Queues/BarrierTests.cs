@@ -56,4 +56,36 @@ public class BarrierTests(OneMember member) : IClassFixture<OneMember>
         stage.ExpectNothing();
         Assert.Equal(WaiterState.Out, place.State);
     }
+
+    [Fact, Trait("Tier", "Slow")]
+    public async Task A_participant_that_was_counted_does_not_report_cancellation()
+    {
+        await using var wire = new CutWire(member.Address);
+        await using var silent = QuorateClient.Create(wire.Address);
+        await using var other = member.Connect();
+        using var cancel = new CancellationTokenSource();
+        var counted = silent.GetBarrier("unconfirmed", 2).SignalAndWaitAsync(cancel.Token);
+        await silent.GetCounter("any").IncrementAsync();
+        wire.DropsAnswers = true;
+        await other.GetBarrier("unconfirmed", 2).SignalAndWaitAsync().WaitAsync(s_long);
+        await cancel.CancelAsync();
+        await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(() => counted.WaitAsync(s_long));
+    }
+
+    [Fact]
+    public async Task A_cancellation_that_arrives_after_the_opening_returns_the_phase()
+    {
+        await using var wire = new CutWire(member.Address);
+        await using var late = QuorateClient.Create(wire.Address);
+        await using var other = member.Connect();
+        using var cancel = new CancellationTokenSource();
+        var counted = late.GetBarrier("late", 2).SignalAndWaitAsync(cancel.Token);
+        for (int i = 0; i < 2; i++) await late.GetCounter("any").IncrementAsync(); // the arrival and then its watch are answered
+        wire.DropsAnswers = true;
+        long phase = await other.GetBarrier("late", 2).SignalAndWaitAsync().WaitAsync(s_long);
+        await other.GetCounter("any").IncrementAsync();
+        wire.DropsAnswers = false;
+        await cancel.CancelAsync();
+        Assert.Equal(phase, await counted.WaitAsync(s_long));
+    }
 }

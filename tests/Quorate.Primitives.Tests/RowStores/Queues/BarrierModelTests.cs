@@ -91,6 +91,7 @@ public sealed class BarrierModelTests
             _partition.Send(arrival.Session, PrimitiveKind.Barrier, "gate", Operation, w => w.Int64(arrival.Number), answer =>
             {
                 Assert.Equal(_arrivals.Remove(arrival) ? AnswerCode.Done : AnswerCode.NotHeld, answer.Code);
+                if (answer.Code == AnswerCode.Done) Assert.Equal(arrival.Phase, answer.Fields.Int64());
                 if (arrival.Phase == 0) GaveUp++;
             });
         }
