@@ -31,7 +31,7 @@ internal static class RefusalTexts
         ("this is no request to a primitive: it needs a kind, a name of 1 to 512 bytes without a zero, and an operation",
             "The request is malformed. A name must be 1 to 512 bytes long and must not contain a null character."),
         ("the arguments are not those of this operation",
-            "The request is malformed. Check that the client and the members run compatible releases."),
+            "The request is malformed, or the members do not support it yet. Upgrade members that are older than the client."),
         ("a countdown begins at 0 or more", "The count of a countdown must not be negative."),
         // Locks, barriers and queues
         ("a line has no such *", NotSupported),

@@ -24,7 +24,10 @@ internal sealed class Cluster : IDisposable
     /// NAME=VALUE for each <c>--set</c>. They replace the default timeouts of the same name. The election timeout may be at most an eighth
     /// of the shortest session timeout.
     /// </param>
-    public static Cluster Start(int count, params string[] settings)
+    public static Cluster Start(int count, params string[] settings) => StartProgram(Command, count, settings);
+
+    /// <summary>Starts members that run the specified program, such as an older release.</summary>
+    public static Cluster StartProgram(string program, int count, params string[] settings)
     {
         var defaults = s_timeouts.Where(timeout => !settings.Any(setting => setting.Split('=')[0] == timeout.Split('=')[0]));
         string[] arguments = [.. defaults.Concat(settings).SelectMany(setting => new[] { "--set", setting })];
@@ -33,7 +36,7 @@ internal sealed class Cluster : IDisposable
         {
             foreach (var member in ensemble.Members.Cast<QuorateMember>())
             {
-                member.Program = Command;
+                member.Program = program;
                 member.Start();
             }
             ensemble.WaitUntilAllServe(120);
