@@ -133,7 +133,7 @@ enum Mutant
 
     // Work queues and barriers (design/primitives.md §9)
     QueueTakerPassesWhoWaits, QueueGivingUpCounts, QueueRetriesInStep, QueueCompletedByAnybody, QueueItemHeldFromHearing,
-    QueueAdderPassesWhoWaits, QueueWaiterUnfenced, BarrierCountsWhoLeft, BarrierEnteredAgain,
+    QueueAdderPassesWhoWaits, QueueSkipsClaimedItem, QueueWaiterUnfenced, BarrierCountsWhoLeft, BarrierEnteredAgain,
     CountdownPassesZero, CountdownForgetsZero, CountdownKnownByNumber, OwnRunsEverywhere, QueueGivesBackWithRoomOnly,
 
     // The memory budget (design/sessions.md §4.5)

@@ -5,8 +5,8 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>
-/// Implements a queue as a work queue whose items are completed before the consumer receives them. An item in transit to a failed consumer
-/// goes to the next one, and no item is received twice.
+/// Implements a queue as a work queue whose items are removed before the caller receives them. A consumer waits for a claim, which it can
+/// give up at any time, and then exchanges the claim for the oldest item.
 /// </summary>
 [Experimental("QUORATE001")]
 internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, int capacity) : QuorateQueue<T>
@@ -15,9 +15,6 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
 
     private static readonly WorkQueueOptions s_options =
         new() { MaxAttempts = int.MaxValue, RetryDelay = TimeSpan.Zero, MaxDuration = Timeout.InfiniteTimeSpan };
-
-    /// <summary>How long an unreadable item is delayed, so that the items after it can be dequeued.</summary>
-    private static readonly TimeSpan s_unreadableDelay = TimeSpan.FromSeconds(1);
 
     private readonly ConnectedWorkQueue<T> _items = new(client, rows, QueuePart.Items, s_options);
 
@@ -57,11 +54,8 @@ internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, i
             await using var given = item.ConfigureAwait(false);
             try
             {
-                // The completion is not cancelable: once it is sent, no other consumer can get the item.
-                var value = item.Read();
-                await (value.Error is null ? item.CompleteAsync(CancellationToken.None)
-                    : item.RetryAsync(s_unreadableDelay, CancellationToken.None)).ConfigureAwait(false);
-                return value.Value;
+                var removal = new ItemRemoval<T>(rows.WithoutTimeout(), item);
+                if (await removal.RunAsync().ConfigureAwait(false) is { } removed) return removed.Value;
             }
             catch (QuorateLostException)
             {

@@ -20,6 +20,9 @@ internal sealed class ItemWaiter(PartitionClient client, DataRows rows, TakeTerm
     /// <summary>Gets or sets whether a completion was sent, and may have succeeded without an answer.</summary>
     public bool MayBeCompleted { get; set; }
 
+    /// <summary>Gets whether the members have confirmed that they took the claim back.</summary>
+    public bool IsLeaveConfirmed { get; private set; }
+
     /// <summary>Gets how long the members reserve an item. It exceeds the worker's own limit, to allow for a delayed grant.</summary>
     public static long ReservationMillis(TimeSpan maxDuration) =>
         maxDuration == Timeout.InfiniteTimeSpan ? 0 : (long)(maxDuration.TotalMilliseconds * 1.125) + 1000;
@@ -48,6 +51,8 @@ internal sealed class ItemWaiter(PartitionClient client, DataRows rows, TakeTerm
         into.Int64(number);
         into.Bool(_hasFailed);
     }
+
+    protected internal override void ReadLeaveAnswer(AnswerCode code, ref ByteReader rest) => IsLeaveConfirmed = code == AnswerCode.Done;
 
     protected internal override void ReadEntry(long token, ref ByteReader rest)
     {

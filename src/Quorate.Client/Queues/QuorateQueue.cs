@@ -21,6 +21,7 @@ public abstract class QuorateQueue<T> : QuorateData<QuorateQueue<T>>
     /// <param name="cancellationToken">A token that cancels the wait. A canceled call removes nothing.</param>
     /// <returns>The item.</returns>
     /// <exception cref="QuorateUnreadableException">The item cannot be deserialized. It stays in the queue.</exception>
+    /// <exception cref="QuorateOutcomeUnknownException">The session ended while an item was being removed. It may be gone.</exception>
     public virtual Task<T> DequeueAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
 
     /// <summary>Counts the items in the queue.</summary>

@@ -47,11 +47,31 @@ internal static class QueueItems
     public static void Remove(ref QueueHead head, QueuePart part, long id, Rows rows)
     {
         Detach(ref head, part, id, rows);
+        DeleteDetached(id, rows);
+    }
+
+    /// <summary>Deletes the value and the error of an item that is in no part.</summary>
+    public static void DeleteDetached(long id, Rows rows)
+    {
         Span<byte> key = stackalloc byte[QueueKeys.ValueBytes];
         QueueKeys.WriteValue(key, id);
         rows.Delete(key);
         QueueKeys.WriteError(key, id);
         if (rows.Level >= RulesLevel.V4 && rows.TryGet(key, out _)) rows.Delete(key);
+    }
+
+    /// <summary>Removes up to <paramref name="left"/> items that have a row of this kind.</summary>
+    public static void RemoveAll(ref QueueHead head, QueueRow kind, QueuePart part, ref int left, Rows rows)
+    {
+        Span<byte> first = stackalloc byte[QueueKeys.NumberedBytes];
+        QueueKeys.Write(first, kind, part, kind == QueueRow.Ready ? head.FirstReady : 0);
+        bool found = rows.TryGetFrom(first, out var row);
+        while (found && row.Key.StartsWith(first[..QueueKeys.HeadBytes]) && left > 0 && rows.HasBudget)
+        {
+            Remove(ref head, part, QueueKeys.NumberOf(row.Key), rows);
+            left--;
+            found = rows.TryGetAfter(row.Key, out row);
+        }
     }
 
     /// <summary>Removes an item from its part, and keeps its value and its error.</summary>

@@ -54,6 +54,27 @@ internal sealed partial class WorkQueue
         if (producers.Waiting > 0 && HeadOf(QueuePart.Items, rows).Items < producers.Ready) Continue(QueuePart.Room, rows);
     }
 
+    /// <summary>Ends the waits of up to <paramref name="left"/> producers as if their items had been added and then removed.</summary>
+    private void ClearProducers(ref int left, Rows rows)
+    {
+        var producers = HeadOf(QueuePart.Room, rows);
+        Encode(new TakenItem { Token = rows.Version, Terms = new TakeTerms(QueuePart.Room, 0, 1, 0) });
+        for (; left > 0 && producers.Waiting > 0 && rows.HasBudget; left--)
+        {
+            var turn = TakeFirst(ref producers, QueuePart.Room, rows, out var key, out var row);
+            if (turn == WaiterTurn.SessionEnded) break;
+            if (turn == WaiterTurn.Served) rows.Put(key, _taken.Written, row.Owner, tellsEnd: true);
+        }
+        SetHead(QueuePart.Room, producers, rows);
+        AdmitProducerLater(rows);
+    }
+
+    /// <summary>Admits a producer in a separate log entry, because a large item may not fit into what remains of this one.</summary>
+    private static void AdmitProducerLater(Rows rows)
+    {
+        if (HeadOf(QueuePart.Room, rows).Waiting > 0) Continue(QueuePart.Room, rows);
+    }
+
     private static void Continue(QueuePart part, Rows rows)
     {
         Span<byte> key = stackalloc byte[QueueKeys.HeadBytes];

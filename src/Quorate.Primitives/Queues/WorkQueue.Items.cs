@@ -117,6 +117,7 @@ internal sealed partial class WorkQueue
         if (!hasFailed) SetState(part, taken.Id, state with { Attempts = state.Attempts - 1 }, rows);
         if (!hasFailed) delayMillis = 0;
         else if (delayMillis < 0) delayMillis = BackoffBefore(state.Attempts + 1, taken.Terms.RetryMillis);
+        if (delayMillis > 0 && QueueOrder.IsKept(rows)) SetState(part, taken.Id, state with { Session = 0 }, rows);
         var head = HeadOf(part, rows);
         MakeAvailable(ref head, part, taken.Id, delayMillis, rows);
         SetHead(part, head, rows);

@@ -43,6 +43,7 @@ internal sealed partial class WorkQueue : IPrimitive
             QueueOperation.Report when rows.Level >= RulesLevel.V4 => Report(ref arguments, rows, answer),
             QueueOperation.Remove when rows.Level >= RulesLevel.V4 => RemoveById((QueuePart)arguments.Byte(), arguments.Int64(), rows),
             QueueOperation.Requeue when rows.Level >= RulesLevel.V4 => RequeueDeadLetter(arguments.Int64(), rows),
+            QueueOperation.Dequeue when QueueOrder.IsKept(rows) => Dequeue(arguments.Int64(), arguments.Int64(), rows, answer),
             _ => answer.Refuse("a work queue has no such command"),
         };
     }
@@ -137,6 +138,7 @@ internal sealed partial class WorkQueue : IPrimitive
         var taken = Decode(row.Value);
         if (taken.Terms.Part == QueuePart.Room && rows.Level >= RulesLevel.V2) answer.Bool(taken.Token != 0);
         if (taken.Token == 0) StopWaiting(taken.Terms.Part, row.Created, rows);
+        else if (taken.Terms.Part == QueuePart.Dequeued) EndDequeue(taken.Id, restores: hasFailed, rows);
         else Requeue(taken, hasFailed, rows);
         return AnswerCode.Done;
     }
@@ -147,6 +149,7 @@ internal sealed partial class WorkQueue : IPrimitive
         if (taken.Terms.Part == QueuePart.Items && rows.Level >= RulesLevel.V4 && TryFind(taken.Id, taken.Token, rows, out _, out _))
             SetError(taken.Id, "The worker's session ended, or it held the item for longer than MaxDuration."u8, rows);
         if (taken.Token == 0) StopWaiting(taken.Terms.Part, row.Created, rows);
+        else if (taken.Terms.Part == QueuePart.Dequeued) EndDequeue(taken.Id, restores: false, rows);
         else Requeue(taken, hasFailed: true, rows);
     }
 
@@ -242,24 +245,12 @@ internal sealed partial class WorkQueue : IPrimitive
         if (part > QueuePart.DeadLetters) return answer.Refuse(UnknownPart);
         var head = HeadOf(part, rows);
         int left = MaxCleared;
-        Clear(ref head, QueueRow.Ready, part, ref left, rows);
-        Clear(ref head, QueueRow.State, part, ref left, rows);
+        RemoveAll(ref head, QueueRow.Ready, part, ref left, rows);
+        RemoveAll(ref head, QueueRow.State, part, ref left, rows);
         SetHead(part, head, rows);
-        if (left < MaxCleared) AdmitProducer(rows);
+        if (part == QueuePart.Items && QueueOrder.IsKept(rows)) ClearProducers(ref left, rows);
+        else if (left < MaxCleared) AdmitProducer(rows);
         answer.Int64(MaxCleared - left);
         return AnswerCode.Done;
-    }
-
-    private static void Clear(ref QueueHead head, QueueRow kind, QueuePart part, ref int left, Rows rows)
-    {
-        Span<byte> first = stackalloc byte[QueueKeys.NumberedBytes];
-        QueueKeys.Write(first, kind, part, kind == QueueRow.Ready ? head.FirstReady : 0);
-        bool found = rows.TryGetFrom(first, out var row);
-        while (found && row.Key.StartsWith(first[..QueueKeys.HeadBytes]) && left > 0 && rows.HasBudget)
-        {
-            Remove(ref head, part, QueueKeys.NumberOf(row.Key), rows);
-            left--;
-            found = rows.TryGetAfter(row.Key, out row);
-        }
     }
 }

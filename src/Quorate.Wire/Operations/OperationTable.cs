@@ -57,6 +57,7 @@ internal static class OperationTable
             Of(Records, PrimitiveKind.Topic, PrimitiveKind.Log);
             Of(() => Queues(InTransaction), PrimitiveKind.WorkQueue);
             Of(() => Queues(None), PrimitiveKind.Queue);
+            Of(() => Command((byte)QueueOperation.Dequeue, "dequeue", Permission.Write, CapacityNeed.None, Fenced), PrimitiveKind.Queue);
             Of(WorkItems, PrimitiveKind.WorkQueue);
             Of(Lists, PrimitiveKind.List);
             Of(Barriers, PrimitiveKind.Barrier);

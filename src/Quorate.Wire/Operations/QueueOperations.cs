@@ -75,6 +75,14 @@ internal enum QueueOperation : byte
     /// </summary>
     Requeue = 15,
 
+    /// <summary>
+    /// Removes the oldest item of a queue that is not delayed, even if another taker holds it (from <see cref="RulesLevel.V6"/> on). Int64
+    /// number of a granted Take of this session; Int64 its token. Answer: No if there is no such Take or item; Done alone if it removed the
+    /// item of that Take, which ends the Take; otherwise Done, Int64 id, and the Sized value if it is small. In the last case, Get returns
+    /// the value until the taker leaves, and a Leave that reports a failure restores the item with a delay.
+    /// </summary>
+    Dequeue = 16,
+
     /// <summary>The lowest code of a read operation.</summary>
     FirstRead = 128,
 
@@ -99,6 +107,9 @@ internal static class QueueLimits
 
     /// <summary>The maximum size of an item's error in UTF-8.</summary>
     public const int MaxErrorBytes = 1_024;
+
+    /// <summary>How long a queue skips an item that its consumer could not read, so that the items after it can be dequeued.</summary>
+    public const int UnreadableDelayMillis = 1_000;
 }
 
 /// <summary>The state of a <see cref="ListedItem"/>.</summary>
@@ -148,6 +159,9 @@ internal enum QueuePart : byte
 
     /// <summary>The producers that wait for capacity. This part has no items.</summary>
     Room = 2,
+
+    /// <summary>The takers that are still reading an item which <see cref="QueueOperation.Dequeue"/> has removed for them.</summary>
+    Dequeued = 3,
 }
 
 /// <summary>
@@ -215,7 +229,10 @@ internal enum BarrierOperation : byte
     /// </summary>
     Arrive = WaitQueueOperation.Join,
 
-    /// <summary>Withdraws a participant, which then no longer counts. Int64 number of the Arrive. Answer: Done, or NotHeld.</summary>
+    /// <summary>
+    /// Withdraws a participant, which then no longer counts. Int64 number of the Arrive. Answer: Done, or NotHeld. From
+    /// <see cref="RulesLevel.V6"/> on, Done is followed by an Int64: the phase in which it was already released, or 0.
+    /// </summary>
     Leave = WaitQueueOperation.Leave,
 }
 

@@ -67,4 +67,84 @@ public class QueueTests(OneMember member) : IClassFixture<OneMember>
         Assert.Equal(Enumerable.Range(0, Items), taken);
         Assert.True(wire.Cuts > 5, $"{wire.Cuts} cuts");
     }
+
+    [Theory, InlineData(1), InlineData(1_000), InlineData(100_000)]
+    public async Task An_item_that_a_silent_consumer_has_claimed_is_not_overtaken(int length)
+    {
+        await using var wire = new CutWire(member.Address);
+        await using var silent = QuorateClient.Create(wire.Address);
+        await using var client = member.Connect();
+        var queue = client.GetQueue<string>($"silent {length}", 5);
+        var waiting = await WaitSilentlyAsync(wire, silent, queue.Name);
+        foreach (char letter in "abc") await queue.EnqueueAsync(new string(letter, length));
+        foreach (char letter in "abc") Assert.Equal(new string(letter, length), await queue.DequeueAsync().WaitAsync(s_long));
+        Assert.Equal(0, await queue.CountAsync());
+
+        wire.Cut();
+        wire.DropsAnswers = false;
+        await queue.EnqueueAsync("d");
+        Assert.Equal("d", await waiting.WaitAsync(s_long));
+    }
+
+    [Fact]
+    public async Task An_unreadable_item_that_another_consumer_had_claimed_stays_in_the_queue()
+    {
+        await using var wire = new CutWire(member.Address);
+        await using var silent = QuorateClient.Create(wire.Address);
+        await using var client = member.Connect();
+        var (texts, numbers) = (client.GetQueue<string>("mixed", 5), client.GetQueue<int>("mixed", 5));
+        _ = await WaitSilentlyAsync(wire, silent, texts.Name);
+        await texts.EnqueueAsync("one");
+        await numbers.EnqueueAsync(2);
+        var failure = await Assert.ThrowsAnyAsync<Exception>(() => numbers.DequeueAsync());
+        Assert.IsType<QuorateUnreadableException>(failure is QuorateOutcomeUnknownException ? failure.InnerException : failure);
+        await client.GetCounter("any").IncrementAsync();
+        Assert.Equal(2, await numbers.CountAsync());
+    }
+
+    [Fact]
+    public async Task Concurrent_consumers_that_cancel_receive_each_item_once_and_in_order()
+    {
+        const int Consumers = 8, Each = 60;
+        await using var client = member.Connect();
+        var queue = client.GetQueue<int>("concurrent", 20);
+        var consuming = Task.WhenAll(Enumerable.Range(0, Consumers).Select(_ => Task.Run(ConsumeAsync)));
+        await Task.WhenAll(Enumerable.Range(0, Consumers * Each).Select(i => queue.EnqueueAsync(i))).WaitAsync(s_long);
+        var received = await consuming.WaitAsync(s_long);
+        Assert.All(received, items => Assert.Equal(items.Order(), items));
+        Assert.Equal(Enumerable.Range(0, Consumers * Each), received.SelectMany(items => items).Order());
+
+        async Task<List<int>> ConsumeAsync()
+        {
+            var items = new List<int>();
+            for (int i = 0; items.Count < Each; i++)
+            {
+                using var cancel = new CancellationTokenSource(i % 2 == 0 ? 1 : Timeout.Infinite);
+                var failure = await Record.ExceptionAsync(async () => items.Add(await queue.DequeueAsync(cancel.Token)));
+                Assert.True(failure is null or OperationCanceledException, $"{failure}");
+            }
+            return items;
+        }
+    }
+
+    [Fact]
+    public async Task Deleting_a_full_queue_ends_the_waits_of_all_producers()
+    {
+        await using var client = member.Connect();
+        var queue = client.GetQueue<int>("deleted", 1);
+        var adding = Task.WhenAll(Enumerable.Range(0, 1_500).Select(i => queue.EnqueueAsync(i)));
+        await client.GetCounter("any").IncrementAsync();
+        await queue.DeleteAsync();
+        await adding.WaitAsync(s_long);
+        Assert.Equal(0, await queue.CountAsync());
+    }
+
+    /// <summary>Starts a dequeue whose client receives nothing further, so that it appears to have crashed.</summary>
+    private static async Task<Task<string>> WaitSilentlyAsync(CutWire wire, QuorateClient client, string name)
+    {
+        var waiting = client.GetQueue<string>(name, 5).DequeueAsync();
+        await client.GetCounter("any").IncrementAsync();
+        wire.DropsAnswers = true;
+        return waiting;
+    }
 }

@@ -54,6 +54,7 @@ public class MutantTests
         [Mutant.LeaseEndUntold] = () => new LineTests().A_leased_lock_outlives_its_session_and_goes_by_its_time(),
         [Mutant.CountdownPassesZero] = () => new CountdownModelTests().It_falls_to_zero_and_says_when_it_was_there_last(false),
         [Mutant.CountdownForgetsZero] = () => new CountdownModelTests().It_falls_to_zero_and_says_when_it_was_there_last(false),
+        [Mutant.QueueSkipsClaimedItem] = () => new DequeueModelTests().Items_leave_in_order_and_once(false),
         [Mutant.QueueAdderPassesWhoWaits] = () => new WorkQueueModelTests().A_work_queue_does_what_two_lists_do(false),
         [Mutant.QueueTakerPassesWhoWaits] = () => new WorkQueueModelTests().A_work_queue_does_what_two_lists_do(false),
         [Mutant.QueueWaiterUnfenced] = () => new FencedWaiterTests().A_waiting_take_of_an_earlier_holder_gets_no_item(false),
