@@ -33,6 +33,7 @@ internal sealed class GroupPlanner(
     private readonly PartitionMover _mover = new(member, client);
     private readonly ConfiguredGroups _configured = new(member.Options.Groups, catalog, client, eventLog);
     private long _next, _movesPlanned, _planMovesAt;
+    private bool _skipsPause;
 
     public required StuckDeletions StuckDeletions { get; init; }
 
@@ -49,6 +50,7 @@ internal sealed class GroupPlanner(
 
     public void Poll(Instant now, IReadOnlyList<Partition> here)
     {
+        if (_skipsPause && !client.IsBusy) (_skipsPause, _next) = (false, now.Micros);
         if (!IsIdle && now.Micros >= _next) Check(now, here);
     }
 
@@ -245,10 +247,7 @@ internal sealed class GroupPlanner(
     }
 
     /// <summary>Skips the pause before the next check, which would add up to a minute over the partitions of a large group.</summary>
-    private void PlanNextPartition(AnswerCode code)
-    {
-        if (code is AnswerCode.Done or AnswerCode.No) _next = 0;
-    }
+    private void PlanNextPartition(AnswerCode code) => _skipsPause = code is AnswerCode.Done or AnswerCode.No;
 
     /// <summary>
     /// Reports the end of a volatile replica on behalf of a member that was removed and is not running, since its data is gone.
@@ -292,7 +291,8 @@ internal sealed class GroupPlanner(
         bool mayStartSmall = member.Rules.Level >= RulesLevel.V1
             && members.Members.All(m => IsReachable(m.Id) || AwayFor(now, m.Id) >= SettleMicros);
         var (plan, trouble) = reason is not null ? new PlacementPlan([], reason)
-            : Placement.Of(group, members, IsReachable, catalog.Groups, catalog.Next, new Sites(LabelsOf), mayStartSmall, member.Rules.Level);
+            : Placement.Of(group, members, IsReachable, catalog.Groups, catalog.Next, new Sites(LabelsOf), mayStartSmall,
+                member.Rules.Level);
         if (plan.Length == 0 && trouble == group.Trouble) return false;
         client.Enqueue(GroupOperation.Offer, w =>
         {

@@ -34,6 +34,7 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
     private readonly SortedDictionary<(int Partition, byte Member), long> _reportedAt = [];
     private readonly Dictionary<int, long> _lostSince = [];
     private long _next;
+    private bool _skipsPause; // a pause for each partition of a large group would add up to a minute
 
     /// <summary>Gets, for each partition, what prevents its recreation. It is reset when leadership is lost.</summary>
     public Dictionary<int, string> Lacks { get; } = [];
@@ -55,6 +56,7 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
 
     public void Poll(Instant now, IReadOnlyList<Partition> here)
     {
+        if (_skipsPause && !client.IsBusy) (_skipsPause, _next) = (false, now.Micros);
         if (now.Micros >= _next) Check(now, here); // a separate method, so that its closures are not allocated in every turn
     }
 
@@ -165,11 +167,12 @@ internal sealed class PartitionLossDetector(Member member, ICatalog catalog, Int
         else if (!_lostSince.TryGetValue(p.Number, out long since)) _lostSince[p.Number] = now.Micros;
         else if (now.Micros - since >= ConfirmMicros && !client.IsBusy)
         {
+            long version = catalog.Version;
             client.Enqueue(GroupOperation.Lost, w =>
             {
                 w.Int32(p.Number);
                 w.Int64(group.Version);
-            });
+            }, _ => _skipsPause = catalog.Version != version);
         }
     }
 

@@ -57,6 +57,22 @@ public class ScaleTests
     }
 
     [Fact]
+    public void The_lost_partitions_of_a_group_in_memory_restart_together()
+    {
+        var world = new NeighborWorld(1);
+        world.Start();
+        world.Operator.Create("shop", "raft", 50, storage: GroupRow.Memory);
+        world.Until(() => world.Group is { State: GroupState.Listed }, "the group is listed");
+        world.Members[0].Kill();
+        world.Members[0].Start();
+        world.Until(() => Renewed() > 0, "one partition has restarted");
+        world.Run(5_000_000);
+        Assert.Equal(50, Renewed());
+
+        int Renewed() => world.Members[0].Member.Groups!.All.Count(static p => p.Number > 50);
+    }
+
+    [Fact]
     public void The_largest_admitted_catalog_fits_its_limit_after_every_partition_has_moved()
     {
         var root = new ClusterConfiguration(
