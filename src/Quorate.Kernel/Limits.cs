@@ -120,6 +120,9 @@ internal static class Limits
     /// <summary>Maximum number of voters in a group.</summary>
     public const int MaxVoters = 9;
 
+    /// <summary>Maximum number of members of a cluster, including learners.</summary>
+    public const int MaxMembers = 64;
+
     /// <summary>Value of the transaction counter at which the leader starts a new epoch (sessions.md §3.3).</summary>
     public const uint EpochCounterLimit = 0xf000_0000;
 

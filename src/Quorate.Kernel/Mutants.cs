@@ -44,7 +44,11 @@ enum Mutant
     FullLeaderStays, FullLeaderHandsOverToAnybody,
 
     // An older copy of one member's directory
-    OlderCopyBelieved, CopiesKnownByRunsAlone, BeganUnasked, PartitionsBeginUnasked,
+    OlderCopyBelieved, CopiesKnownByRunsAlone, BeganUnasked, PartitionsBeginUnasked, LearnerTrustsOlderCopy, LearnerIsNoWitness,
+    OnlyRootQuorumAsked,
+
+    // Large clusters (sessions.md §4.3, partitions.md §3.3)
+    WindowIgnoresMembers, ReferralOmitted,
 
     // sessions.md
     WaiterFoundByNumberAlone, LaterNumberFirst,

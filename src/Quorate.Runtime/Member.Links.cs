@@ -13,7 +13,7 @@ internal sealed partial class Member : IMeshHandler
     public void OnLinkUp(ReplicaId peer, ulong directory, ulong run, long link)
     {
         _linked!.Set(peer, directory, run);
-        _facts?.OnLinkUp(peer); // first, because its directory facts decide whether the rest is trusted
+        _facts?.OnLinkUp(peer, directory, run); // first, because its directory facts decide whether the rest is trusted
         _bootstrap?.OnLinkUp(peer, directory);
         _kind.OnLinkUp(_now, peer, directory, run);
     }

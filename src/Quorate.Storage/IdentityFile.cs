@@ -11,6 +11,9 @@ internal sealed class IdentityFile : IDisposable
     public const int MaxBootstrapBytes = 2048;
     private const int SlotBytes = Limits.BlockBytes;
 
+    /// <summary>The space for the fixed fields, the boot id, the checksum and the recent starts.</summary>
+    private const int OtherFieldsBytes = 344 + RecentStarts.MaxCount * RecentStarts.BytesEach;
+
     /// <summary>
     /// All formats have the same layout. Format 2 says that there may be <see cref="ReplicaAssignments"/>; each later format also says that logs and
     /// snapshots may follow one more <see cref="RulesLevel"/>.
@@ -63,6 +66,9 @@ internal sealed class IdentityFile : IDisposable
 
     /// <summary>Gets the last known progress of the other members' directories.</summary>
     public SeenDirectories Seen { get; } = new();
+
+    /// <summary>Gets the number of entries of <see cref="Seen"/> that fit into a slot beside the bootstrap state.</summary>
+    public int MaxSeen => (SlotBytes - OtherFieldsBytes - _bootstrapState.Length) / SeenDirectories.Bytes;
 
     /// <summary>Gets the 128 random bits that start every journal header. They must never be sent or logged (storage.md §1.3).</summary>
     internal ReadOnlySpan<byte> Key => _key;
@@ -258,7 +264,7 @@ internal sealed class IdentityFile : IDisposable
         w.Bool(Begun);
         w.Text(BootId);
         w.Sized(_bootstrapState);
-        Seen.Write(w);
+        Seen.Write(w, MaxSeen);
         RecentStarts.Write(w, LatestStarts);
         _slot.AsSpan().Clear();
         w.Written.CopyTo(_slot);

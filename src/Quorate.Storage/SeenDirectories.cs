@@ -6,8 +6,11 @@ namespace Quorate.Storage;
 /// </summary>
 internal sealed class SeenDirectories
 {
-    /// <summary>The number of entries that fit in a slot, which exceeds the number of voters, and the size of each.</summary>
-    private const int MaxEntries = 40, Bytes = 33;
+    /// <summary>The size of an entry.</summary>
+    internal const int Bytes = 33;
+
+    /// <summary>The number of entries. It exceeds the number of members, so that removed ones do not displace one that is down.</summary>
+    private const int MaxEntries = Limits.MaxMembers + 32;
 
     private readonly List<SeenDirectory> _seen = [];
 
@@ -37,10 +40,11 @@ internal sealed class SeenDirectories
         if (save) Version++;
     }
 
-    internal void Write(ByteWriter w)
+    /// <summary>Writes the most recently updated entries, up to <paramref name="max"/>.</summary>
+    internal void Write(ByteWriter w, int max)
     {
-        w.Int32(_seen.Count);
-        foreach (var s in _seen)
+        w.Int32(Math.Min(_seen.Count, max));
+        foreach (var s in _seen.TakeLast(max))
         {
             w.Byte(s.Member.Value);
             w.UInt64(s.Directory);

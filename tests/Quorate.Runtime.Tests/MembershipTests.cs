@@ -106,17 +106,32 @@ public class MembershipTests
     [Fact]
     public void A_start_whose_windows_do_not_fit_is_refused_in_one_line_before_anything_is_touched()
     {
-        var stage = new MemberStage(17);
+        var stage = new MemberStage(17) { Protocol = Totem };
         var refusal = Assert.Throws<StorageRefusal>(() => stage.Start(1));
         Assert.Equal("segmentBytes is 8388608; with 17 members it must be at least 8912896: their windows of 262144 bytes each must fit into half a segment", refusal.Message);
     }
 
     [Fact]
-    public void A_member_whose_window_would_not_fit_is_not_added()
+    public void Windows_shrink_only_when_all_members_support_it()
     {
         var stage = new MemberStage(3) { SegmentBytes = 6 * Resident.EntryBytes };
         stage.StartAll(1, 2, 3);
         stage.Street.Until(() => stage.HasLeader);
-        Assert.StartsWith("segmentBytes is 1572864; with 4 members it must be at least 2097152", stage.Change(MembershipChange.Add, 4), StringComparison.Ordinal);
+        Assert.Contains("older release", stage.Change(MembershipChange.Add, 4), StringComparison.Ordinal);
+        foreach (var resident in stage.Residents) resident.Member.Facts.Announce(MemberFeatures.AllRules);
+        stage.Street.Run(50);
+        for (byte id = 4; id <= Limits.MaxMembers; id++) Assert.Null(stage.Change(MembershipChange.Add, id));
+        Assert.Contains("at most 64 members", stage.Change(MembershipChange.Add, 65), StringComparison.Ordinal);
     }
+
+    [Fact]
+    public void Ten_listed_members_do_not_form_a_cluster()
+    {
+        var stage = new MemberStage(10);
+        stage.StartAll(1, 2, 3, 4, 5, 6, 7, 8, 9, 10);
+        stage.Street.Until(() => stage.Residents[0].Notes.Exists(static n => n.Contains("at most 9 may vote", StringComparison.Ordinal)));
+        Assert.DoesNotContain(stage.Residents, static r => r.Member.Formed);
+    }
+
+    private static GroupProtocol Totem => GroupProtocol.Find("totem", new AgreementOptions())!;
 }

@@ -47,6 +47,19 @@ public class StreamStories
     }
 
     [Fact]
+    public void A_window_that_another_partition_has_closed_awaits_its_reopening()
+    {
+        var stage = new SessionStage();
+        var share = stage[2].Sessions.Share = new WindowShare();
+        stage.Lead(stage[1]);
+        stage.Welcome(stage[2]).Write("small");
+        share.Used += Limits.StreamWindowBytes;
+        Assert.False(stage[2].Sessions.WindowOpen);
+        Assert.Equal(0, stage[2].Sessions.ServesUntil); // until the frontend is notified
+        stage.Street.Until(() => stage[2].Sessions.ServesUntil > 0);
+    }
+
+    [Fact]
     public void What_a_full_queue_drops_is_sent_again()
     {
         var stage = new SessionStage(3, id => new SessionOptions { StreamWindowBytes = id == 1 ? 2_000 : 1_000_000 });

@@ -31,7 +31,7 @@ public class UpgradeTests
         client.Bye();
         stage.Street.Run(5_000);
         Assert.DoesNotContain(stage[1].Lines, l => l.Contains("older release", StringComparison.Ordinal));
-        stage[1].Member.Facts.OnLinkUp(new ReplicaId(2));
+        stage[1].Member.Facts.OnLinkUp(new ReplicaId(2), 0, 0);
         stage.Street.Run(5_000);
         string line = Assert.Single(stage[1].Lines, l => l.Contains("older release", StringComparison.Ordinal));
         Assert.Contains("Upgrade member 2", line, StringComparison.Ordinal);

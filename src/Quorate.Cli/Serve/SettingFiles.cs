@@ -14,7 +14,8 @@ internal sealed class SettingFiles : IEventLog
     /// <summary>Returns the warnings that a member would log. Throws <see cref="CommandException"/> if it would not start.</summary>
     public static IReadOnlyList<string> Check(QuorateOptions options)
     {
-        var room = new WindowCapacity(Limits.StreamWindowBytes, Limits.MaxEntryBytes, options.SegmentBytes);
+        var room = new WindowCapacity(
+            Limits.StreamWindowBytes, Limits.MaxEntryBytes, options.SegmentBytes, WindowCapacity.ShrinksWith(options.Protocol));
         bool hasLog = GroupProtocol.Names.Contains(options.Protocol) && !options.IsRingAlone;
         if (hasLog && room.Validate(options.ParseMembers().Count) is { } tooSmall) throw new CommandException(tooSmall);
         var notes = new SettingFiles();

@@ -59,7 +59,7 @@ internal static class ClientLimits
     public const int MaxOpenCommands = 1024;
 
     /// <summary>The maximum number of addresses that members may add to the configured ones.</summary>
-    public const int MaxLearnedServers = 32;
+    public const int MaxLearnedServers = Limits.MaxMembers;
 
     /// <summary>The number of unsent bytes at which the client stops writing requests.</summary>
     public const int MaxUnsentBytes = 256 * 1024;

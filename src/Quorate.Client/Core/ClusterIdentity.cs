@@ -36,6 +36,9 @@ internal sealed class ClusterIdentity
     /// <summary>Gets whether another cluster answers at the addresses of most members.</summary>
     public bool HasMostAddressesReplaced => 2 * _others.Count(Knows) > _members.Length;
 
+    /// <summary>Gets the number of members whose addresses the cluster has reported.</summary>
+    public int MemberCount => _members.Length;
+
     public bool IsOther(ulong id) => id != 0 && Id != 0 && id != Id;
 
     public bool Knows(string server) => _addresses.Contains(server);

@@ -6,12 +6,15 @@ internal sealed class MemberDialer
     private readonly INetwork _network;
     private readonly ServerList? _root;
     private readonly ClusterIdentity _identity;
+    private readonly ReplicaRoute _replicas;
     private Prng _prng;
+    private bool _redials;
 
     public MemberDialer(INetwork network, ClientSettings settings)
     {
         (_network, _root, _identity, _prng) = (network, settings.Root, settings.Identity, new Prng(settings.Seed));
-        Servers = new ServerList(settings.Servers, (int)_prng.Below(settings.Servers.Count));
+        Servers = new ServerList(settings.Servers, (int)_prng.Below(settings.Servers.Count)) { RankSeed = settings.Seed };
+        _replicas = new ReplicaRoute((_root ?? Servers).RankSeed);
     }
 
     public ServerList Servers { get; }
@@ -34,6 +37,20 @@ internal sealed class MemberDialer
         if (_root is not null) Servers.Add(_root.All);
     }
 
+    /// <summary>Records a refused handshake, and the comma-separated replicas to which the member has referred the client.</summary>
+    public void OnRefused(string replicas)
+    {
+        if (replicas.Length > 0 && Servers.Learn(replicas, Server) is { Count: > 0 } usable) _replicas.Learn(usable);
+        _replicas.OnAnswered(Server);
+    }
+
+    /// <summary>Records the replicas that the serving member has reported. They are not needed if every member is one.</summary>
+    public void OnServed(IReadOnlyList<string> replicas)
+    {
+        if (_replicas.Count > 0 || replicas.Count < _identity.MemberCount) _replicas.Learn(replicas);
+        _replicas.OnServed(Server);
+    }
+
     /// <summary>
     /// Connects to the next address. An address that no member has reported may be that of a load balancer. Every second round of failed
     /// attempts dials such an address again, because the member that it is connected to may never serve this partition. Sessions that share
@@ -42,7 +59,8 @@ internal sealed class MemberDialer
     public Connection Dial(IConnectionOwner owner)
     {
         if (Server.Length == 0 && Shared is not null && _root is not null) Servers.ContinueAt(_root.Current);
-        Servers.Next();
+        Servers.Current = (_redials ? null : _replicas.Next(Servers.Count)) ?? Servers.Next();
+        _redials = false;
         return Shared is not { } shared ? _network.Connect(Server, owner)
             : shared.Connect(Server, owner, dialsAgain: Failures / Servers.Count % 2 == 1 && !_identity.IsReported(Server));
     }
@@ -51,8 +69,9 @@ internal sealed class MemberDialer
     public void ScheduleRetry(long now, bool failed)
     {
         Failures = failed ? Failures + 1 : 0;
-        long pause = Failures == 0 || Failures % Servers.Count != 0 ? 0
-            : Math.Min(ClientLimits.MaxBackoffMicros, 25_000L << Math.Min(Failures / Servers.Count, 10));
+        int round = _replicas is { IsReachable: true, Count: > 0 } ? _replicas.Count + 1 : Servers.Count;
+        long pause = Failures == 0 || Failures % round != 0 ? 0
+            : Math.Min(ClientLimits.MaxBackoffMicros, 25_000L << Math.Min(Failures / round, 10));
         DialAt = now + Jitter(pause);
     }
 
@@ -60,6 +79,7 @@ internal sealed class MemberDialer
     public void Redial(long now)
     {
         Servers.ContinueAt(Server);
+        _redials = true;
         RetryImmediately(now);
     }
 

@@ -181,8 +181,11 @@ internal sealed class MemberSession(
         if (result != HandshakeResult.Welcome)
         {
             ulong refusing = ClusterIds.Read(ref r);
-            if (r.Ok && !TryLeaveOtherCluster(refusing, result)) OnHandshakeRefused(result, reason);
-            return r.Ok;
+            string replicas = r.AtEnd ? "" : r.Text();
+            if (r.Failed || TryLeaveOtherCluster(refusing, result)) return r.Ok;
+            if (!IsRoot) dialer.OnRefused(replicas);
+            OnHandshakeRefused(result, reason);
+            return true;
         }
         long session = r.Int64();
         ulong low = r.UInt64(), high = r.UInt64();
@@ -266,7 +269,11 @@ internal sealed class MemberSession(
     public void LearnAddresses(string addresses, ulong cluster = 0)
     {
         var usable = dialer.Servers.Learn(addresses, dialer.Server);
-        if (!IsRoot) return;
+        if (!IsRoot)
+        {
+            dialer.OnServed(usable);
+            return;
+        }
         _identity.Learn(cluster, addresses, [.. usable, dialer.Server]);
         _identity.OnAnswered(dialer.Server); // the list may name this member for the first time
     }

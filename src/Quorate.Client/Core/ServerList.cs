@@ -10,8 +10,11 @@ internal sealed class ServerList(IReadOnlyList<string> given, int first)
 
     public int Count => All.Count;
 
-    /// <summary>Gets the address that <see cref="Next"/> returned last, or an empty string.</summary>
-    public string Current { get; private set; } = "";
+    /// <summary>Gets the seed by which the client ranks the replicas of its partitions.</summary>
+    public ulong RankSeed { get; init; }
+
+    /// <summary>Gets or sets the address that was chosen last, or an empty string. Setting it does not change the next address.</summary>
+    public string Current { get; set; } = "";
 
     public string Next() => Current = All[_index = (_index + 1) % Count];
 

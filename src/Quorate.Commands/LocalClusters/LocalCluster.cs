@@ -80,7 +80,7 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
         string members = string.Join(',', Enumerable.Range(0, count).Select(i => $"{i + 1}={Loopback(peerPort + i)}"));
         if (IsKeyed) arguments.AddRange("--keys", KeysFile);
         else if (count > 1) arguments.AddRange("--members", members);
-        // The default segment is too small for nine members. The user's own --set comes later, so it takes precedence.
+        // Totem and PBFT need larger segments for nine members. The user's own --set comes later, so it takes precedence.
         long min = new WindowCapacity(Limits.StreamWindowBytes, Limits.MaxEntryBytes, Limits.SegmentBytes).MinSegmentBytes(count);
         if (min > Limits.SegmentBytes) arguments.AddRange("--set", $"segmentBytes={min}");
         foreach (string set in sets.Where(s => !IsRule(s))) arguments.AddRange("--set", set);

@@ -155,9 +155,18 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
         _next = now.Micros + 100_000;
         foreach (var (id, _) in _listed)
             if (id != _self) Announce(id);
+        if (_listed.Length > Limits.MaxVoters)
+        {
+            if (++_polls == 10) LogJoinOnly();
+            return;
+        }
         if (_listed.Length > 0 && _listed[0].Id == _self) Propose();
         if (Formed is null && ++_polls % 10 == 0) LogMissingMembers();
     }
+
+    private void LogJoinOnly() => eventLog.Log(LogEvent.Waiting, 2,
+        $"waiting to join an existing cluster: {_listed.Length} members are listed, but at most {Limits.MaxVoters} may vote and form a "
+        + "new cluster. Form the cluster with a shorter list, and add each further member with `quorate members add`");
 
     /// <summary>
     /// Logs the missing members one second after the start and whenever they change, so that the operator sees why nothing happens.

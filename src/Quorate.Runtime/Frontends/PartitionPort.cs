@@ -1,3 +1,4 @@
+using Quorate.Runtime.Membership;
 using Quorate.Wire;
 
 namespace Quorate.Runtime.Frontends;
@@ -37,7 +38,8 @@ internal sealed class PartitionPort(Member member) : IFrontend
                         $"partition {number} no longer exists: its group was deleted, or its data was lost");
                 else Reject(connection, HandshakeResult.NotServing, member.Groups?.FindClosed(number) is null
                     ? $"this member does not hold partition {number}"
-                    : $"partition {number} is closed at this member; see the member's log for the reason");
+                    : $"partition {number} is closed at this member; see the member's log for the reason",
+                    ReplicasOf(number, connection.IsSecure));
                 return bytes.Length;
             }
             if (partition.Guarded(connection, static (p, c) => p.Frontend.Accept(c), null) is not { } owner)
@@ -51,13 +53,24 @@ internal sealed class PartitionPort(Member member) : IFrontend
 
         public void OnClosed(Connection connection, string reason) { }
 
-        private void Reject(Connection connection, HandshakeResult result, string reason)
+        /// <summary>Returns the addresses of the other members that hold a partition, by the catalog (partitions.md §3.3).</summary>
+        private string ReplicasOf(int number, bool secure)
+        {
+            var row = member.Groups?.Catalog.Groups.SelectMany(static g => g.Partitions).FirstOrDefault(p => p.Number == number);
+            Mutants.Swap(Mutant.ReferralOmitted, ref row, null);
+            if (row is null) return "";
+            var replicas = row.Present.Members.UnionBy(row.Wanted.Members, static m => m.Id);
+            return ClientEndpoints.Of(member, replicas.Where(m => m.Id != member.Options.Self), secure);
+        }
+
+        private void Reject(Connection connection, HandshakeResult result, string reason, string replicas = "")
         {
             var w = connection.Output;
             int start = TypedFrames.Begin(w, (byte)MemberFrame.Welcome);
             w.Byte((byte)result);
             w.Text(reason);
             ClusterIds.Write(w, member.ClusterId);
+            if (replicas.Length > 0) w.Text(replicas);
             TypedFrames.End(w, start);
             connection.Flush();
             connection.Close();

@@ -332,6 +332,7 @@ internal sealed partial class GroupHost
         var settings = options.Sessions with
         {
             CheckInvariants = options.Sessions.CheckInvariants || options.CheckInvariants, HeartbeatMicros = HeartbeatMicros,
+            TotalWindowBytes = options.Windows.TotalBytes,
         };
         ulong directory = store.DirectoryOf(assignment.Partition);
         var sessions = new SessionHost(options.Self, directory, store.Identity.Run, settings, machine, frames, _io.Seed, notes)
@@ -350,8 +351,7 @@ internal sealed partial class GroupHost
             Asks = query => Primaries.Ask(_now, assignment.Partition, query),
         };
         host.Sends.MayRead = _links.MayRead;
-        var capacity = new WindowCapacity(settings.StreamWindowBytes, settings.MaxEntryBytes, options.Storage.SegmentBytes);
-        var membership = new Membership.Membership(sessions, notes, capacity, store, "")
+        var membership = new Membership.Membership(sessions, notes, options.Windows, store, "")
         {
             IsRoot = false, IsDecidedElsewhere = assignment.Protocol == GroupRow.PrimaryBackup,
         };

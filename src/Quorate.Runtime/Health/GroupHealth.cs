@@ -76,7 +76,8 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string UnsafeToSto
         if (cluster.Members.Length == 1 || row.IsSingleCopyByRequest) yield break;
         if (Numbers(partitions, static p => p.Replicas.Count == 1) is { Length: > 0 } single)
             yield return $"{ListFormat.Partitions(single, "has", "have")} a single copy";
-        int wanted = Math.Min(row.Replicas > 0 ? row.Replicas : GroupRow.DefaultReplicas, cluster.VoterCount);
+        int wanted = row.Replicas > 0 ? Math.Min(row.Replicas, cluster.Members.Length)
+            : Math.Min(GroupRow.DefaultReplicas, cluster.VoterCount);
         if (Numbers(partitions, p => p.Replicas.Count > 1 && p.Replicas.Count < wanted) is { Length: > 0 } few)
             yield return string.Create(CultureInfo.InvariantCulture,
                 $"{ListFormat.Partitions(few, "has", "have")} fewer than {wanted} replicas");

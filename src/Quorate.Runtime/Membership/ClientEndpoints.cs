@@ -19,5 +19,19 @@ internal static class ClientEndpoints
         return IsLoopback(host) && !IsLoopback(dialled) && !isSelf ? "" : client;
     }
 
+    /// <summary>Returns the comma-separated client addresses of the specified members, as far as this member knows them.</summary>
+    public static string Of(Member member, IEnumerable<ConfiguredMember> members, bool secure)
+    {
+        var all = new List<string>();
+        foreach (var m in members)
+        {
+            bool isSelf = m.Id == member.Options.Self;
+            string address = isSelf ? (secure ? member.SecureClientAddress : member.ClientAddress)
+                : member.Facts.Of(m.Id) is { } fact ? (secure ? fact.Secure : fact.Client) : "";
+            if (Reachable(address, m.Address, isSelf) is { Length: > 0 } reachable) all.Add(reachable);
+        }
+        return string.Join(',', all);
+    }
+
     private static bool IsLoopback(string host) => host is "[::1]" or "localhost" || host.StartsWith("127.", StringComparison.Ordinal);
 }

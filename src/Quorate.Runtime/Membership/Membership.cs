@@ -68,6 +68,9 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     /// <summary>Gets a value indicating whether this is the membership of the root, and so of the whole cluster.</summary>
     public bool IsRoot { get; init; } = true;
 
+    /// <summary>Gets the rules levels of the members. Only the root needs them.</summary>
+    public RulesMonitor? Levels { get; init; }
+
     /// <summary>Gets a value indicating whether the catalog decides the members, so that no changes are proposed here.</summary>
     public bool IsDecidedElsewhere { get; init; }
 
@@ -164,7 +167,7 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
         return change switch
         {
             MembershipChange.Add when member is not null => $"member {id.Value} is in the configuration already",
-            MembershipChange.Add when capacity.Validate(present.Members.Length + 1) is { } tooMany => tooMany,
+            MembershipChange.Add when ValidateGrowth(present.Members.Length + 1) is { } tooMany => tooMany,
             MembershipChange.Add when address.Length == 0 => "an address HOST:PORT is needed",
             MembershipChange.Add when ownAddress.Length == 0 => WithoutAddress(sessions.Self),
             MembershipChange.Add when Array.Find(present.Members, m => m.Address == address) is { } other => $"{address} is the address of member {other.Id.Value}",
@@ -177,6 +180,17 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
             MembershipChange.Promote when !CaughtUp(id, sessions.Now) => $"member {id.Value} has not caught up yet",
             _ => null,
         };
+    }
+
+    private string? ValidateGrowth(int members)
+    {
+        if ((capacity.Validate(members) ?? WindowCapacity.ValidateCount(members)) is { } tooMany) return tooMany;
+        if (members - 1 > store.Identity.MaxSeen)
+            return $"this cluster may have at most {store.Identity.MaxSeen + 1} members, because the long addresses of its initial "
+                + "members leave no space for more in the identity file";
+
+        // A release without shrinking windows refuses to start from this size on.
+        return capacity.FitsFullWindows(members - 1) && !capacity.FitsFullWindows(members) ? Levels?.Validate(RulesLevel.V6) : null;
     }
 
     /// <summary>Returns the error for adding a member when this one has no peer address.</summary>

@@ -80,6 +80,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     private readonly PeerFact?[] _facts = new PeerFact?[256];
     private readonly bool[] _received = new bool[256]; // since its link came up
     private readonly bool[] _dropped = new bool[256]; // the newest facts did not fit into its link
+    private readonly ulong[] _early = new ulong[256]; // the directory whose facts arrived before its link came up, or 0
     private PeerFact _own = own;
 
     private enum Tag : byte
@@ -169,10 +170,15 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
             if (mesh.IsUp(new ReplicaId(id))) Announce(new ReplicaId(id));
     }
 
-    public void OnLinkUp(ReplicaId peer)
+    /// <summary>
+    /// Announces the facts over a new link. The peer's facts come over the connection that the peer dials, so they may have arrived
+    /// already. They remain valid if they came from the same directory and run.
+    /// </summary>
+    public void OnLinkUp(ReplicaId peer, ulong directory, ulong run)
     {
         Changes++;
-        _received[peer.Value] = false;
+        _received[peer.Value] = _early[peer.Value] == directory && Of(peer)?.Directory.Run == run;
+        _early[peer.Value] = 0;
         Announce(peer);
     }
 
@@ -235,6 +241,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         if (_facts[from.Id.Value]?.Client != fact.Client) Changes++;
         _facts[from.Id.Value] = fact;
         _received[from.Id.Value] = true;
+        _early[from.Id.Value] = mesh.IsUp(from.Id) ? 0 : from.Directory;
         return true;
     }
 

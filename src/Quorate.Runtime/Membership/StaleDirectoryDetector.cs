@@ -41,7 +41,7 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
     private readonly Peer[] _peers = new Peer[256];
     private long _began = Instant.Never, _nextAnnounce, _olderSince = Instant.Never, _now;
     private ulong _announced = store.Written;
-    private bool _changed, _staleLogged, _adviceLogged, _discards, _votes;
+    private bool _changed, _staleLogged, _adviceLogged, _discards, _votesInRoot;
 
     private enum AckState : byte { None, Known, Older }
 
@@ -79,15 +79,30 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
         : store.Written != _announced ? _nextAnnounce : Instant.Never;
 
     /// <summary>Determines whether a peer's directory is stale, in which case its messages are ignored.</summary>
-    public bool IsOlder(ReplicaId peer) => _votes && _peers[peer.Value].IsOlder;
+    public bool IsOlder(ReplicaId peer) => Votes && _peers[peer.Value].IsOlder;
 
     /// <summary>Skips the check, because a member that was bootstrapped in this run has no history.</summary>
     public void BeginAtOnce() => MayBegin = true;
 
+    /// <summary>Records whether this member votes in the root.</summary>
+    public void Know(ClusterConfiguration configuration) => _votesInRoot = configuration.IsVoter(_self, store.Identity.Directory);
+
+    /// <summary>Gets or sets a value indicating whether this member has held a replica of a group's partition since it started.</summary>
+    public bool HoldsPartitions { get; set; }
+
     /// <summary>
-    /// Records whether this member votes. Only voters reject stale peers, because a learner would otherwise have no source for its data.
+    /// Gets a value indicating whether this member may vote in any partition. Only such a member rejects stale peers, because an empty
+    /// member would otherwise have no source for its data.
     /// </summary>
-    public void Know(ClusterConfiguration configuration) => _votes = configuration.IsVoter(_self, store.Identity.Directory);
+    private bool Votes
+    {
+        get
+        {
+            bool votes = _votesInRoot || HoldsPartitions;
+            Mutants.Swap(Mutant.LearnerTrustsOlderCopy, ref votes, _votesInRoot);
+            return votes;
+        }
+    }
 
     private PeerFacts Facts => facts;
 
@@ -172,7 +187,7 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
         bool same = known is { } k && k.Directory == from.Directory;
         bool sameProcess = same && known!.Value.Run == fact.Run && known.Value.Incarnation == nonce;
         var applied = sessions?.Table.PositionOf(from.Id.Value) ?? default; // covers starts that happened while this member was down
-        bool older = _votes && ((applied.Directory == from.Directory && applied.Run > fact.Run)
+        bool older = Votes && ((applied.Directory == from.Directory && applied.Run > fact.Run)
             || (same && !sameProcess && IsBehind(fact, earlier, known!.Value)));
         Mutants.Swap(Mutant.OlderCopyBelieved, ref older, false);
         Mutants.Swap(Mutant.CopiesKnownByRunsAlone, ref older, same && fact.Run < known!.Value.Run);
@@ -234,30 +249,38 @@ internal sealed class StaleDirectoryDetector(SessionHost? sessions, MemberStore 
     }
 
     /// <summary>
-    /// Counts the voters that have seen a newer directory of this member. A voter that is itself stale does not count, because all members
+    /// Counts the peers that have seen a newer directory of this member. A peer that is itself stale does not count, because all members
     /// may have been restored together.
     /// </summary>
     private (int Count, ReplicaId First) Witnesses(ClusterConfiguration configuration)
     {
         var found = (Count: 0, First: ReplicaId.None);
+        bool trustsLearners = configuration.Rule.Kind != QuorumKind.Byzantine; // there, only the number of faulty voters is bounded
+        Mutants.Swap(Mutant.LearnerIsNoWitness, ref trustsLearners, false);
         foreach (var m in configuration.Members)
         {
-            if (!m.Voter || m.Id == _self || _peers[m.Id.Value] is not { OfThis: AckState.Older, IsOlder: false }) continue;
+            if (!m.Voter && !trustsLearners) continue;
+            if (m.Id == _self || _peers[m.Id.Value] is not { OfThis: AckState.Older, IsOlder: false }) continue;
             if (found.Count++ == 0) found.First = m.Id;
         }
         return found;
     }
 
     /// <summary>
-    /// Determines whether the start check is complete: this member is a learner or a quorum by itself, every quorum with it includes a peer
-    /// that has answered, or the timeout has expired.
+    /// Determines whether the start check is complete: this member has no vote or is a quorum by itself, every quorum with it includes a
+    /// peer that has answered, or the timeout has expired.
     /// </summary>
     private bool HasAsked(Instant now, ClusterConfiguration configuration)
     {
 #if MUTANTS
         if (Mutants.On(Mutant.BeganUnasked)) return true;
 #endif
-        if (!_votes || now.Micros - _began >= StartTimeoutMicros) return true;
+        if (!Votes || now.Micros - _began >= StartTimeoutMicros) return true;
+
+        // With learners or more than three voters, a quorum of the root can miss all other replicas of a partition.
+        bool asksAll = HoldsPartitions && configuration.Members.Length > Math.Min(3, configuration.VoterCount);
+        Mutants.Swap(Mutant.OnlyRootQuorumAsked, ref asksAll, false);
+        if (asksAll) return Array.TrueForAll(configuration.Members, m => m.Id == _self || _peers[m.Id.Value].OfThis != AckState.None);
         return QuorumSystem.Reached(configuration, QuorumPhase.Election, new OnlyThis(this)) >= 1
             || !HoldsQuorum(configuration, new NotAsked(this));
     }

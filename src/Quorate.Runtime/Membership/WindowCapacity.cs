@@ -1,18 +1,36 @@
 namespace Quorate.Runtime.Membership;
 
 /// <summary>
-/// Checks that the members' write windows fit into the journal (sessions.md §4.3). Each window must hold an entry of the maximum size, and
-/// all windows together must fit into half a segment. A numbered write can no longer be refused, so it goes into the first spare segment
-/// when the disk is full (storage.md §3.1).
+/// Fits the members' write windows into half a journal segment (sessions.md §4.3). A numbered write can no longer be refused, so it goes
+/// into the first spare segment when the disk is full (storage.md §3.1).
 /// </summary>
-internal readonly record struct WindowCapacity(int WindowBytes, int MaxEntryBytes, int SegmentBytes)
+/// <param name="WindowBytes">The size of a full window.</param>
+/// <param name="MaxEntryBytes">The size of the largest entry.</param>
+/// <param name="SegmentBytes">The size of a segment.</param>
+/// <param name="Shrinks">Whether windows shrink as the cluster grows. Otherwise the segment size limits the number of members.</param>
+internal readonly record struct WindowCapacity(int WindowBytes, int MaxEntryBytes, int SegmentBytes, bool Shrinks = false)
 {
-    /// <summary>Returns the minimum segment size for a number of members.</summary>
+    /// <summary>Determines whether windows can shrink. That needs a leader that holds requests back before they reach the log.</summary>
+    public static bool ShrinksWith(string protocol) => protocol is "raft" or "zab" or "multi-paxos";
+
+    /// <summary>Gets the bytes that the members divide among their windows.</summary>
+    public int TotalBytes => Shrinks ? SegmentBytes / 2 : int.MaxValue;
+
+    /// <summary>Returns the minimum segment size at which this many members have full windows.</summary>
     public long MinSegmentBytes(int members) => 2L * WindowBytes * members;
+
+    /// <summary>Determines whether this many members have full windows, as releases before <see cref="RulesLevel.V6"/> require.</summary>
+    public bool FitsFullWindows(int members) => MinSegmentBytes(members) <= SegmentBytes;
 
     /// <summary>Returns an error message if the settings do not allow this many members, or <see langword="null"/>.</summary>
     public string? Validate(int members) =>
         WindowBytes < MaxEntryBytes ? $"the write window is {WindowBytes} bytes, but must hold an entry of {MaxEntryBytes} bytes"
-        : MinSegmentBytes(members) > SegmentBytes ? $"segmentBytes is {SegmentBytes}; with {members} members it must be at least {MinSegmentBytes(members)}: their windows of {WindowBytes} bytes each must fit into half a segment"
-        : null;
+        : FitsFullWindows(members) ? null
+        : Shrinks ? ValidateCount(members)
+        : $"segmentBytes is {SegmentBytes}; with {members} members it must be at least {MinSegmentBytes(members)}: "
+            + $"their windows of {WindowBytes} bytes each must fit into half a segment";
+
+    /// <summary>Returns an error message if no cluster may grow to this many members, or <see langword="null"/>.</summary>
+    public static string? ValidateCount(int members) =>
+        members > Limits.MaxMembers ? $"a cluster may have at most {Limits.MaxMembers} members, and this one would have {members}" : null;
 }

@@ -12,11 +12,22 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
     /// <summary>The stale connections that one heartbeat lists. Further ones wait for the next report.</summary>
     private const int MaxStaleConnections = 10_000;
 
+    private int _nextStream;
     private long _nextOwn, _nextHeartbeat;
     private long _coreWokeAt; // the turn in which the core sends its heartbeats
 
     /// <summary>Gets the fallback time for a heartbeat. The core's own heartbeat comes sooner if there are other members.</summary>
     public long NextWake => _nextHeartbeat + context.Options.HeartbeatMicros;
+
+    private bool HasSmallWindows =>
+        context.Options.WindowBytesFor(context.Configuration.Members.Length) < context.Options.StreamWindowBytes;
+
+    /// <summary>
+    /// Gets the bytes that may be proposed now. Every member can exceed a small window by a request of the largest size, so the leader
+    /// itself keeps the uncommitted entries within the total of all windows (sessions.md §4.3).
+    /// </summary>
+    private long Budget =>
+        context.Status.MayPropose - (HasSmallWindows ? Math.Max(0, Limits.MaxUncommittedBytes - context.Options.TotalWindowBytes) : 0);
 
     public void Open(ulong term, HistoryLoss loss)
     {
@@ -136,7 +147,7 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
     {
         if (!prepare.IsOpen || !context.MayPrepare) return;
         Rules.Reached(Rule.NothingPreparedOverConfiguration, context.Status.ConfigurationIndex > context.AppliedIndex);
-        long budget = context.Status.MayPropose;
+        long budget = Budget;
 #if MUTANTS
         if (Mutants.On(Mutant.ExpireBeforeQueuedAttach)) expiry.Propose(ref budget);
         if (!Mutants.On(Mutant.PreparedOverConfiguration))
@@ -144,10 +155,23 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
         if (context.Status.ConfigurationIndex > context.AppliedIndex) return;
         Rules.Reached(Rule.NumbersTaken);
         if (!expiry.EndSessionsAfterLoss(ref budget)) return;
-        bool more = ProposeOwn(ref budget);
-        foreach (var stream in streams.Known)
-            if (stream is not null && stream.Queue.Count > 0 && !prepare.IsEnding) more |= ProposeQueued(stream, ref budget);
+        bool more = ProposeOwn(ref budget) | ProposeStreams(ref budget);
         if (!more) expiry.Propose(ref budget); // queued attaches go before any expiry
+    }
+
+    /// <summary>Proposes the other members' requests. In a large cluster they take turns, so that high ids do not starve.</summary>
+    private bool ProposeStreams(ref long budget)
+    {
+        var known = streams.Known;
+        bool more = false;
+        for (int i = 0, first = HasSmallWindows ? _nextStream : 0; i < known.Length && !prepare.IsEnding; i++)
+        {
+            if (known[(first + i) % known.Length] is not { Queue.Count: > 0 } stream) continue;
+            long before = budget;
+            more |= ProposeQueued(stream, ref budget);
+            if (budget < before) _nextStream = stream.Member.Value + 1;
+        }
+        return more;
     }
 
     /// <summary>Proposes the leader's own requests straight from its window. Returns true if it had to stop early.</summary>

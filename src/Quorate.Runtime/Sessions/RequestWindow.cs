@@ -13,9 +13,20 @@ internal sealed class RequestWindow(SessionContext context) : RequestRing
     /// <summary>Gets a value indicating whether the window filled up and the frontend has yet to learn that it is open again.</summary>
     public bool WasFull { get; private set; }
 
-    public bool IsOpen => Bytes < (Share is null ? Capacity : AllowedBytes(Share.Used - Bytes));
+    private bool IsOpen => Bytes < (Share is null ? Capacity : AllowedBytes(Share.Used - Bytes));
 
-    private int Capacity => context.Options.StreamWindowBytes;
+    private int Capacity => context.Options.WindowBytesFor(Share?.Members ?? context.Configuration.Members.Length);
+
+    /// <summary>
+    /// Determines whether the window is open. If not, the frontend is notified when it opens. A window also closes without a request of
+    /// its own, when another partition takes the shared capacity or the cluster grows.
+    /// </summary>
+    public bool CheckOpen()
+    {
+        bool isOpen = IsOpen;
+        WasFull |= !isOpen;
+        return isOpen;
+    }
 
     /// <summary>An empty window takes any one request. Without this limit, 64 partitions would hold 64 large requests at once.</summary>
     public bool Accepts(int bytes) => IsOpen && (Share is null || bytes <= Capacity / 64 || Share.Used - Share.Stalled < Capacity / 4 * 5);

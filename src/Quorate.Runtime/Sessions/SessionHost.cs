@@ -169,7 +169,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public bool MayPrepare { get => _context.MayPrepare; set => _context.MayPrepare = value; }
     public bool HasDiskSpace => !(IsFollower ? _follower.LeaderIsLowOnSpace : _streams.IsClusterLowOnSpace);
     public bool AcceptsSessions => IsFollower ? !_follower.LeaderRefusesSessions : MayPrepare;
-    public bool WindowOpen => _window.IsOpen;
+    public bool WindowOpen => _window.CheckOpen();
     public bool HasWindowFor(int bytes) => _window.Accepts(bytes);
     public int MaxRequestBytes => _context.Options.MaxEntryBytes - Command.HeaderBytes - StreamRequest.HeaderBytes - 1024;
     public bool HasMemory => Memory is not { IsAnyFull: true };
@@ -262,7 +262,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
         _prepare.ClockMillis = _context.ClockMillis;
         _proposals.BeginTurn();
         OnStatus(status);
-        if (Share is not null) _window.NotifyIfOpened();
+        _window.NotifyIfOpened();
     }
 
     public void OnStatus(in ReplicaStatus standing)

@@ -57,10 +57,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     private SessionHost Sessions => _partition!.Sessions;
     private MemberOptions Options => _member!.Options;
 
-    public string? Validate(MemberOptions options) => WindowCapacityOf(options).Validate(options.Members.Count);
-
-    private static WindowCapacity WindowCapacityOf(MemberOptions options) =>
-        new(options.Sessions.StreamWindowBytes, options.Sessions.MaxEntryBytes, options.Storage.SegmentBytes);
+    public string? Validate(MemberOptions options) => options.Windows.Validate(options.Members.Count);
 
     public ClusterConfiguration? Recorded(MemberStore store, BootstrapRecord? stored) =>
         store.LatestConfiguration(0) ?? stored?.Configuration;
@@ -77,14 +74,17 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         var (identity, machine) = (member.Store.Identity, frontends.CreateMachine());
         var settings = Options.Sessions with
         {
-            MaxEntryBytes = Options.Sessions.MaxEntryBytes - Options.Protocol.ProofBytes,
+            MaxEntryBytes = Options.Sessions.MaxEntryBytes - Options.Protocol.ProofBytes, TotalWindowBytes = Options.Windows.TotalBytes,
             CheckInvariants = Options.Sessions.CheckInvariants || Options.CheckInvariants,
         };
         var sessions = new SessionHost(Options.Self, identity.Directory, identity.Run, settings, machine, new PeerFrames(member.Mesh),
             member.Seed, member.Notes);
         var frontend = frontends.CreateFrontend(machine, sessions, member);
         sessions.SetFrontend(frontend);
-        var membership = new Membership.Membership(sessions, member.Notes, WindowCapacityOf(Options), member.Store, ownAddress);
+        var membership = new Membership.Membership(sessions, member.Notes, Options.Windows, member.Store, ownAddress)
+        {
+            Levels = member.Rules,
+        };
         _partition = new Partition(0, sessions, frontend, membership, member.Linked) { GridMicros = Options.Agreement.RootsGridMicros };
         _notifier = new RemovalNotifier(sessions, member.Mesh, member.Notes);
         _loads = new PeerLoads(member.Mesh, sessions, now);
@@ -114,7 +114,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
 
     public PeerFact Listen(ulong life)
     {
-        if (WindowCapacityOf(Options).Validate(Configuration.Members.Length) is { } tooMany) throw new StorageRefusal(tooMany);
+        if (Options.Windows.Validate(Configuration.Members.Length) is { } tooMany) throw new StorageRefusal(tooMany);
         if (Options.ClientAddress is { } clients) ClientAddress = _member!.Network.Listen(clients, Partition.Frontend.Accept);
         if (Options.SecureClients is { } secure) SecureClientAddress = secure.Doors.Listen(secure.Address, AcceptSecure);
         return new PeerFact(life, ClientAddress, frontends.Features) { Secure = SecureClientAddress };
@@ -134,12 +134,14 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         _groups = new GroupHost(member, catalog, new PartitionIO(member.Network, member.Seed, member.Notes, frontends));
         Fences = new FenceLookups(member, Partition, _groups);
         _groups.Start(now);
+        member.StaleDirectories.HoldsPartitions = _groups.Assignments.Any(static a => a.State == AssignmentState.Begun);
     }
 
     public void BeginReading(Instant now)
     {
         if (Partition.BeginReading(now)) _member!.Network.FlushPeers();
         _groups?.BeginReading(now);
+        if (Sessions.Share is { } share) share.Members = Configuration.Members.Length;
         _messages?.BeginTurn(now);
         Partition.Frontend.BeginReading(); // last, when every partition knows whether it may still serve
     }
@@ -155,6 +157,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         UpdatePeers();
         CheckMemberList();
         _groups?.Poll(now);
+        if (_groups is { All.Count: > 0 }) _member!.StaleDirectories.HoldsPartitions = true;
         Fences?.Poll(now);
         _member!.Health.Poll(now);
         if (_peers is { HasBegun: false }) BeginWatching(now);

@@ -9,6 +9,9 @@ internal sealed record SessionOptions
     public long MaxApplyLagMicros { get; init; } = Limits.MaxApplyLagMicros;
     public long HeartbeatMicros { get; init; } = Limits.HeartbeatMicros;
 
+    /// <summary>Gets the bytes that all members divide among their windows (sessions.md §4.3).</summary>
+    public int TotalWindowBytes { get; init; } = int.MaxValue;
+
     /// <summary>Gets the bytes of requests in one frame to the leader. A larger request is sent alone.</summary>
     public int StreamFrameBytes { get; init; } = 256 * 1024;
 
@@ -32,4 +35,11 @@ internal sealed record SessionOptions
 
     /// <summary>Gets the zxid counter at which a new epoch is proposed.</summary>
     public uint EpochCounterLimit { get; init; } = Limits.EpochCounterLimit;
+
+    /// <summary>Returns the size of each member's window in a cluster of this many members.</summary>
+    public int WindowBytesFor(int members)
+    {
+        Mutants.Swap(Mutant.WindowIgnoresMembers, ref members, 1);
+        return (long)StreamWindowBytes * members <= TotalWindowBytes ? StreamWindowBytes : TotalWindowBytes / members;
+    }
 }

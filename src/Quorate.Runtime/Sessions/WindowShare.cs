@@ -6,6 +6,9 @@ namespace Quorate.Runtime.Sessions;
 /// </summary>
 internal sealed class WindowShare
 {
+    /// <summary>Gets or sets the number of members of the whole cluster, which determines the capacity.</summary>
+    public int Members { get; set; }
+
     /// <summary>Gets or sets the bytes that wait in all partitions of this member.</summary>
     public long Used { get; set; }
 

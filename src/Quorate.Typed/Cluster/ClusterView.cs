@@ -21,13 +21,7 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
 
     public ulong Id => member.ClusterId;
 
-    public string ClientAddresses(bool secure)
-    {
-        var all = member.Sessions.Configuration.Members.Select(m =>
-            ClientEndpoints.Reachable(secure ? SecureOf(m.Id) : ClientOf(m.Id), m.Address,
-            IsSelf(m.Id)));
-        return string.Join(',', all.Where(a => a.Length > 0));
-    }
+    public string ClientAddresses(bool secure) => ClientEndpoints.Of(member, member.Sessions.Configuration.Members, secure);
 
     public long AddressesVersion => member.Sessions.ConfigurationIndex + member.Facts.Changes;
 
@@ -107,8 +101,4 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
     }
 
     private bool IsSelf(ReplicaId id) => id == member.Options.Self;
-
-    private string ClientOf(ReplicaId id) => IsSelf(id) ? member.ClientAddress : member.Facts.Of(id)?.Client ?? "";
-
-    private string SecureOf(ReplicaId id) => IsSelf(id) ? member.SecureClientAddress : member.Facts.Of(id)?.Secure ?? "";
 }

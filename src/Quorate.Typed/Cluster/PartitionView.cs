@@ -20,18 +20,7 @@ internal sealed class PartitionView(Member member, ISessions sessions, Func<Clus
 
     public bool HasLock(ReadOnlySpan<byte> fenceName) => member.Fences?.IsLocal(fenceName, sessions) == true;
 
-    public string ClientAddresses(bool secure)
-    {
-        var all = new List<string>();
-        foreach (var m in configuration().Members)
-        {
-            bool isSelf = m.Id == sessions.Self;
-            string address = isSelf ? (secure ? member.SecureClientAddress : member.ClientAddress)
-                : member.Facts.Of(m.Id) is { } fact ? (secure ? fact.Secure : fact.Client) : "";
-            if (ClientEndpoints.Reachable(address, m.Address, isSelf) is { Length: > 0 } reachable) all.Add(reachable);
-        }
-        return string.Join(',', all);
-    }
+    public string ClientAddresses(bool secure) => ClientEndpoints.Of(member, configuration().Members, secure);
 
     public void LogOutdatedMembers(Instant now)
     {

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Quorate.Protocols.Zab;
 using Quorate.Runtime;
+using Quorate.Runtime.Membership;
 using Quorate.Runtime.Registers;
 
 namespace Quorate;
@@ -299,7 +300,8 @@ public sealed partial class QuorateOptions
             }
             members.Add((id, address));
         }
-        if (members.Count > Limits.MaxVoters)
+        if (WindowCapacity.ValidateCount(members.Count) is { } tooMany) return tooMany;
+        if (members.Count > Limits.MaxVoters && !WindowCapacity.ShrinksWith(Protocol))
             return string.Create(CultureInfo.InvariantCulture,
                 $"{members.Count} members are listed, but at most {Limits.MaxVoters} may vote");
         members.Sort((a, b) => a.Id.CompareTo(b.Id));

@@ -20,6 +20,13 @@ public sealed class SettingsTests
     }
 
     [Fact]
+    public void The_default_segment_allows_64_members()
+    {
+        Commands.Run($"settings --config {FileOf("id", 1, 64, "raft")}").Expect(0);
+        Commands.Run($"settings --config {FileOf("id", 1, 65, "raft")}").Expect(2, "at most 64 members");
+    }
+
+    [Fact]
     public void Ten_voters_are_refused() =>
         Commands.Run($"settings --config {FileOf("segmentBytes", 128 << 20, members: 10)}").Expect(2, "at most 9 may vote");
 
@@ -70,9 +77,10 @@ public sealed class SettingsTests
         Assert.Equal(value, (await member.SendAsync("GET " + path)).Body);
     }
 
-    private static string FileOf(string name, int value, int members = 0)
+    private static string FileOf(string name, int value, int members = 0, string protocol = "totem")
     {
         var settings = new Dictionary<string, object> { [name] = value };
+        if (members > 0) settings["protocol"] = protocol;
         if (members > 0) settings["members"] = Enumerable.Range(1, members).ToDictionary(id => id, id => $"127.0.0.1:{7100 + id}");
         string file = Path.Combine(Commands.NewDirectory(), "quorate.json");
         File.WriteAllText(file, JsonSerializer.Serialize(settings));

@@ -42,6 +42,7 @@ internal sealed class NeighborWorld : IMemberWorld
     public Schedule Schedule { get; } = new();
     public SimFabric Fabric { get; }
     public DigestChecker Digests { get; } = new();
+    public string Protocol { get; init; } = "raft";
     public long SnapshotBytes { get; init; } = 64 * 1024;
     public long TrailingBytes { get; init; } = 32 * 1024;
     public long RecentBytes { get; init; } = 128 * 1024;

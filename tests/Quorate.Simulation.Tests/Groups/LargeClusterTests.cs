@@ -1,0 +1,86 @@
+using Quorate.Runtime.Membership;
+using Quorate.Simulation.Served;
+using Quorate.Simulation.Time;
+using Quorate.Wire;
+
+namespace Quorate.Simulation.Tests.Groups;
+
+/// <summary>Tests clusters whose learners hold partitions. Simulated segments have space for five full windows.</summary>
+public class LargeClusterTests
+{
+    [Theory, InlineData("raft"), InlineData("zab"), InlineData("multi-paxos")]
+    public void Large_requests_of_all_members_pass_through_small_windows(string protocol)
+    {
+        var world = Grow(3, 11, protocol);
+        var clients = world.Members.Select(m => Connect(world, 0, m)).ToList();
+        foreach (var client in clients) (client.ValueBytes, client.Keys, client.AtOnce) = (SimMember.MaxEntryBytes - 2048, 1, 2);
+        world.Until(() =>
+        {
+            Assert.All(world.Members, static m => Assert.InRange(m.Member.Sessions.WindowBytes, 0, SimMember.MaxEntryBytes));
+            return clients.TrueForAll(static c => c.Written >= 3);
+        }, "all clients have written", 500);
+    }
+
+    [Fact]
+    public void A_client_is_referred_to_the_learners_that_hold_its_partition()
+    {
+        var world = Grow(1, 7);
+        var (number, replicas) = PartitionOfLearners(world);
+        var client = Connect(world, number, world.Members[0]);
+        world.Until(() => client.Written > 0, "the client writes");
+        replicas.Find(m => m.ClientAddress == client.Server)!.Kill();
+        long before = client.Written;
+        world.Until(() => client.Written > before + 5, "the client writes through another replica");
+    }
+
+    /// <summary>
+    /// 1 The root's only voter stops. 2 A learner's directory is copied, and the learner runs on. 3 The copy is restored. Only the other
+    /// replica that runs can detect this, and it starts last.
+    /// </summary>
+    [Fact]
+    public void A_learner_stops_a_peer_that_runs_on_an_older_copy()
+    {
+        var world = Grow(1, 7);
+        var (number, replicas) = PartitionOfLearners(world);
+        var (stale, witness) = (replicas[0], replicas[1]);
+        foreach (var member in world.Members.Where(m => m != witness)) member.Kill();
+        var copy = stale.Disk.Copy(7);
+        stale.Start();
+        var client = Connect(world, number, witness);
+        world.Until(() => client.Written > 5, "two replicas acknowledge writes");
+        world.Run(1_500_000);
+        stale.Kill();
+        witness.Kill();
+        stale.Disk = copy;
+        foreach (var member in new[] { world.Members[0], replicas[2], stale }) member.Start();
+        world.Run(100_000);
+        witness.Start();
+        world.Until(() =>
+        {
+            Assert.False(stale.Alive && stale.Member.Groups!.Find(number)!.Host!.Begun);
+            return !stale.Alive;
+        }, "the copy is discarded");
+    }
+
+    private static NeighborWorld Grow(int voters, int members, string protocol = "raft")
+    {
+        var world = new NeighborWorld(voters) { Protocol = protocol };
+        world.Start();
+        while (world.Members.Count < members) world.AddLearner();
+        world.Until(() => world.Members.All(static m => m.Member.Serving), "all members serve");
+        Assert.All(world.Members.Skip(1), m => Assert.True(world.Members[0].Member.Facts.Has(m.Member.Options.Self, MemberFeatures.Typed)));
+        return world;
+    }
+
+    private static (int Number, List<SimMember> Replicas) PartitionOfLearners(NeighborWorld world)
+    {
+        world.Operator.Create("shop", "raft", 2, 3);
+        world.Until(() => world.Members.All(static m => m.Member.Groups!.Catalog.Groups is [{ State: GroupState.Listed }]), "it is listed");
+        world.Run(1_000_000);
+        var row = world.Group!.Partitions.First(static p => p.Present.Find(new ReplicaId(1)) is null);
+        return (row.Number, [.. row.Present.Members.Select(m => world.Members[m.Id.Value - 1])]);
+    }
+
+    private static Neighbor Connect(NeighborWorld world, int partition, SimMember member) =>
+        new(world.Fabric, [member.ClientAddress], new SimClock(0, 0, 1_700_000_000_000), partition) { AtOnce = 1 };
+}
