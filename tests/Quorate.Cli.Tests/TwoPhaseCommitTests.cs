@@ -114,6 +114,51 @@ public sealed class TwoPhaseCommitTests : IDisposable
         Assert.StartsWith("TlsAuthority: ", refused.Message, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_prepare_that_hangs_is_canceled_and_rolled_back()
+    {
+        var (one, two) = (new Shelf(), new Shelf { Hangs = true });
+        await using var commit = StartWith(TimeSpan.FromMilliseconds(50), [one, two]);
+        string transaction = commit.Begin();
+        one.Put(transaction);
+        two.Put(transaction);
+        Assert.False((await commit.CommitAsync(transaction, [1, 2])).Committed);
+        await Until(() => one.Open + two.Open == 0).WaitAsync(TimeSpan.FromSeconds(30));
+        await Assert.ThrowsAsync<ArgumentException>(() => commit.CommitAsync(commit.Begin(), [-255]));
+        var wrong = Assert.Throws<QuorateConfigurationException>(() => StartWith(TimeSpan.Zero, [one]));
+        Assert.StartsWith("PrepareTimeout", wrong.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_most_resources_commit_across_restarts_and_one_more_is_refused()
+    {
+        var timeout = TimeSpan.FromSeconds(20);
+        Shelf[] shelves = [.. Enumerable.Range(0, 254).Select(static _ => new Shelf())];
+        for (int run = 0; run < 2; run++)
+        {
+            await using var commit = StartWith(timeout, shelves);
+            for (int i = 0; i < 20; i++)
+            {
+                string transaction = commit.Begin();
+                foreach (var shelf in shelves) shelf.Put(transaction);
+                var outcome = commit.CommitAsync(transaction, Enumerable.Range(1, 254));
+                await Task.WhenAny(outcome).WaitAsync(timeout);
+                if (commit.Ended.IsCompleted) Assert.Fail($"{await commit.Ended}");
+                Assert.Equal(new CommitOutcome(true, ""), await outcome);
+            }
+            await Until(() => shelves.All(static shelf => shelf.Open == 0));
+        }
+        var wrong = Assert.Throws<QuorateConfigurationException>(() => StartWith(timeout, [.. shelves, new Shelf()]));
+        Assert.Contains("from 1 to 254", wrong.Message, StringComparison.Ordinal);
+        Assert.Throws<QuorateConfigurationException>(() => Start("a", new() { [2] = shelves[1] })); // the lowest number has changed
+    }
+
+    private TwoPhaseCommit StartWith(TimeSpan prepareTimeout, ICommitResource[] resources) => TwoPhaseCommit.Start(new()
+    {
+        Data = Path.Join(_folder.FullName, "a"), PrepareTimeout = prepareTimeout,
+        Here = resources.Index().ToDictionary(static r => r.Index + 1, static r => r.Item),
+    });
+
     private TwoPhaseCommit Start(string data, Dictionary<int, ICommitResource> here, string address = "",
         Dictionary<int, string>? elsewhere = null, ILogger? log = null) => TwoPhaseCommit.Start(new TwoPhaseCommitOptions
     {
@@ -132,6 +177,7 @@ public sealed class TwoPhaseCommitTests : IDisposable
         private readonly ConcurrentQueue<string> _committed = new();
 
         public bool Fails { get; set; }
+        public bool Hangs { get; init; }
         public int Open => _work.Count + _prepared.Count;
         public string[] Committed => [.. _committed];
 
@@ -139,6 +185,7 @@ public sealed class TwoPhaseCommitTests : IDisposable
 
         public Task<CommitVote> PrepareAsync(string transaction, CancellationToken cancellationToken)
         {
+            if (Hangs) return new TaskCompletionSource<CommitVote>().Task.WaitAsync(cancellationToken);
             if (!_work.TryRemove(transaction, out var vote)) return Task.FromResult(CommitVote.Nothing);
             if (vote == CommitVote.Yes) _prepared[transaction] = vote;
             return Task.FromResult(vote);

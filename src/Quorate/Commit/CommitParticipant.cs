@@ -8,7 +8,7 @@ internal sealed class CommitParticipant : IDisposable
 {
     private const long RecoveryScanMicros = 5_000_000;
 
-    private readonly TwoPhaseCore _core = new(new TwoPhaseOptions());
+    private readonly TwoPhaseCore _core;
     private readonly Outbox _outbox = new();
     private readonly List<PendingMessage> _pendingMessages = [];
     private readonly CommitTurn _turn;
@@ -25,7 +25,8 @@ internal sealed class CommitParticipant : IDisposable
     {
         Number = new ReplicaId((byte)number);
         (_log, _turn) = (log, turn);
-        Resource = new ResourceCalls(number, resource, post, OnResourceResponse, eventLog);
+        _core = new TwoPhaseCore(new TwoPhaseOptions { VoteMicros = (long)turn.PrepareTimeout.TotalMicroseconds });
+        Resource = new ResourceCalls(number, resource, post, OnResourceResponse, eventLog) { PrepareTimeout = turn.PrepareTimeout };
     }
 
     public ReplicaId Number { get; }

@@ -31,7 +31,7 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
 
     public CommitTurn(TwoPhaseCommitOptions options, MemberStore store, INetwork network, Action<Action> post, IEventLog eventLog)
     {
-        (_store, _eventLog) = (store, eventLog);
+        (_store, _eventLog, PrepareTimeout) = (store, eventLog, options.PrepareTimeout);
         _remoteAddresses = new(options.Elsewhere);
         Self = new ReplicaId((byte)options.Here.Keys.Min());
         foreach (int number in options.Here.Keys) _processes.Add(new ReplicaId((byte)number), Self);
@@ -51,6 +51,7 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
     public ReplicaId Self { get; }
 
     public ulong Run { get; }
+    public TimeSpan PrepareTimeout { get; }
     public Instant Now { get; private set; }
 
     /// <summary>Whether new requests are ignored because the process is stopping.</summary>

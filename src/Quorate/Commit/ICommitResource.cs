@@ -15,7 +15,10 @@ public interface ICommitResource
     /// Prepares the transaction, and returns this resource's vote on whether to commit. A repeated call must return the same vote.
     /// </summary>
     /// <param name="transaction">The transaction's name.</param>
-    /// <param name="cancellationToken">Canceled when the process stops.</param>
+    /// <param name="cancellationToken">
+    /// Canceled when <see cref="TwoPhaseCommitOptions.PrepareTimeout"/> passes or the process stops. The resource is rolled back only after
+    /// this call has ended.
+    /// </param>
     /// <returns>
     /// The vote. If you return <see cref="CommitVote.Yes"/>, the transaction must stay prepared, even across a crash, until
     /// <see cref="CommitAsync"/> or <see cref="AbortAsync"/> is called.

@@ -13,6 +13,9 @@ internal sealed class ResourceCalls(int number, ICommitResource resource, Action
 {
     private const int InitialRetryDelayMillis = 50, MaxRetryDelayMillis = 5_000;
 
+    /// <summary>Lets the coordinator time out first, so that the outcome names the timeout instead of a No vote.</summary>
+    private static readonly TimeSpan s_cancelDelay = TimeSpan.FromMilliseconds(50);
+
     private readonly Dictionary<TransactionId, CallChain> _chains = [];
     private readonly CancellationTokenSource _stopped = new();
     private HashSet<TransactionId>? _touchedDuringScan;
@@ -20,6 +23,8 @@ internal sealed class ResourceCalls(int number, ICommitResource resource, Action
 
     /// <summary>The outstanding calls of one transaction.</summary>
     private readonly record struct CallChain(Task Last, int Count);
+
+    public required TimeSpan PrepareTimeout { get; init; }
 
     public void Enqueue(ResourceMessage request)
     {
@@ -72,9 +77,11 @@ internal sealed class ResourceCalls(int number, ICommitResource resource, Action
     /// <summary>A failed prepare may have taken effect, so it is rolled back and counts as a No vote.</summary>
     private async Task<ResourceReply> PrepareAsync(string name)
     {
+        using var timeout = CancellationTokenSource.CreateLinkedTokenSource(_stopped.Token);
+        timeout.CancelAfter(PrepareTimeout + s_cancelDelay);
         try
         {
-            return await resource.PrepareAsync(name, _stopped.Token).ConfigureAwait(false) switch
+            return await resource.PrepareAsync(name, timeout.Token).ConfigureAwait(false) switch
             {
                 CommitVote.Yes => ResourceReply.Yes,
                 CommitVote.ReadOnly => ResourceReply.ReadOnly,
@@ -84,7 +91,8 @@ internal sealed class ResourceCalls(int number, ICommitResource resource, Action
         }
         catch (Exception failed) when (!_stopped.IsCancellationRequested)
         {
-            eventLog.Log(LogEvent.Protocol, 2, $"resource {number} could not prepare {name}, so the transaction aborts: {failed.Message}");
+            string reason = timeout.IsCancellationRequested ? "PrepareTimeout has passed" : failed.Message;
+            eventLog.Log(LogEvent.Protocol, 2, $"resource {number} could not prepare {name}, so the transaction aborts: {reason}");
             return await AbortAsync(name).ConfigureAwait(false) ? ResourceReply.No : ResourceReply.NothingHere;
         }
     }

@@ -21,7 +21,10 @@ namespace Quorate;
 [Experimental("QUORATE001")]
 public sealed class TwoPhaseCommit : IAsyncDisposable
 {
-    private const int SegmentBytes = 1024 * 1024, MaxEntryBytes = 4096;
+    /// <summary>Each of up to 254 resources has two logs in the journal, and each log needs 2 KiB at the start of a segment.</summary>
+    private const int SegmentBytes = 2 * 1024 * 1024;
+
+    private const int MaxEntryBytes = 4096;
 
     /// <summary>The limit on transactions that are begun but not committed. Beyond it, the oldest can no longer be committed.</summary>
     private const ulong MaxOpen = 65_536;
@@ -134,8 +137,8 @@ public sealed class TwoPhaseCommit : IAsyncDisposable
         if (TransactionName.ParseId(transaction) is not { } id || id.Coordinator != _turn.Self)
             throw new ArgumentException($"Transaction '{transaction}' was not begun by this process.", nameof(transaction));
         int[] all = [.. resources];
-        if (Array.Find(all, r => !_resources.Contains(r)) is > 0 and var unknown)
-            throw new ArgumentException($"Resource {unknown} is not configured.", nameof(resources));
+        if (Array.FindIndex(all, r => !_resources.Contains(r)) is >= 0 and var unknown)
+            throw new ArgumentException($"Resource {all[unknown]} is not configured.", nameof(resources));
         if (id.Run != _turn.Run || !_begun.TryRemove(id.Number, out _)) // a second vote could have a different outcome
             throw new QuorateOutcomeUnknownException($"Transaction {transaction} was already submitted, or is too old to commit.");
         var answer = new TaskCompletionSource<(AnswerKind Kind, string? Reason)>(TaskCreationOptions.RunContinuationsAsynchronously);

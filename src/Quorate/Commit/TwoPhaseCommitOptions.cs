@@ -17,6 +17,9 @@ public sealed class TwoPhaseCommitOptions
     public required string Data { get; init; }
 
     /// <summary>Gets the resources of this process, keyed by their numbers (1 to 254).</summary>
+    /// <remarks>
+    /// The lowest number identifies this process and its <see cref="Data"/>. Do not remove that resource or add one with a lower number.
+    /// </remarks>
     public required IReadOnlyDictionary<int, ICommitResource> Here { get; init; }
 
     /// <summary>Gets the address (HOST:PORT) of each resource in another process, keyed by the resource's number.</summary>
@@ -42,6 +45,13 @@ public sealed class TwoPhaseCommitOptions
     /// </summary>
     public string TlsAuthority { get; init; } = "";
 
+    /// <summary>Gets how long the resources have to prepare a transaction, from 1 millisecond to 1 day. The default is 2 seconds.</summary>
+    /// <remarks>
+    /// After this time, the transaction aborts and the token of <see cref="ICommitResource.PrepareAsync"/> is canceled. Use the same value
+    /// in all processes.
+    /// </remarks>
+    public TimeSpan PrepareTimeout { get; init; } = TimeSpan.FromSeconds(2);
+
     /// <summary>Gets the logger. By default nothing is logged.</summary>
     public ILogger Logger { get; init; } = NullLogger.Instance;
 
@@ -49,6 +59,8 @@ public sealed class TwoPhaseCommitOptions
     internal string? Validate()
     {
         if (Here.Count == 0) return "Here: specify at least one resource";
+        if (PrepareTimeout < TimeSpan.FromMilliseconds(1) || PrepareTimeout > TimeSpan.FromDays(1))
+            return "PrepareTimeout: the value must be from 1 millisecond to 1 day";
         foreach (int number in Here.Keys.Concat(Elsewhere.Keys))
             if (number is < 1 or > 254) return $"resource {number}: the number must be from 1 to 254";
         foreach (var (number, address) in Elsewhere)
