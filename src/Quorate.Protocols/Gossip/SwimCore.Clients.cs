@@ -13,7 +13,7 @@ internal sealed partial class SwimCore
         Enter(now, outbox);
         var known = S.Find(client);
         if (client == S.Self || S.Leaving || known is { Owner.IsNone: false } && known.Owner == client) return;
-        if (known is null && S.Peers.Count >= _options.MaxPeers) return;
+        if (known is not { IsLive: true } && IsFull) return;
         if (known is { IsConnected: true } && known.Incarnation.Start == connection && known.Properties == properties) return;
         if (known is not null && known.Incarnation.Start > connection) return; // the client has since reconnected
         var incarnation = known?.Incarnation.Start == connection ? known.Incarnation.Next : new Incarnation(connection, 0);

@@ -3,6 +3,10 @@ namespace Quorate.Protocols.Gossip;
 /// <summary>Applies rumors to the peer table according to the override order (rules 1 to 3, 7, 10, 12, 13).</summary>
 internal sealed partial class SwimCore
 {
+    /// <summary>Gets whether no further client is tracked. Tombstones do not take the places of live peers.</summary>
+    private bool IsFull => S.Peers.Count >= _options.MaxPeers
+        && (S.Peers.Count >= _options.MaxTableRows || S.Peers.Count(static peer => peer.IsLive) >= _options.MaxPeers);
+
     private void OnRumor(in Rumor rumor)
     {
         if (rumor.Id == S.Self) OnRumorAboutSelf(rumor);
@@ -36,9 +40,9 @@ internal sealed partial class SwimCore
         if (rumor.Properties is null) return;
         var peer = S.Find(rumor.Id);
         if (!IsPlausible(rumor, peer?.Incarnation)) return;
+        if (rumor.By != rumor.Id && peer is not { IsLive: true } && IsFull) return;
         if (peer is null)
         {
-            if (rumor.By != rumor.Id && S.Peers.Count >= _options.MaxPeers) return;
             peer = new SwimPeer(rumor.Id);
             S.Peers.Insert(~S.IndexOf(rumor.Id), peer);
         }

@@ -54,8 +54,11 @@ internal sealed record SwimOptions
     /// <summary>The minimum interval between load updates, multiplied by the number of peers.</summary>
     public long LoadMicros { get; init; } = 300_000;
 
-    /// <summary>The maximum table size. Further clients are not tracked, so that a table always fits in one frame.</summary>
+    /// <summary>The maximum number of live peers. Further clients are not tracked, so that a table always fits in one frame.</summary>
     public int MaxPeers { get; init; } = 3_000;
+
+    /// <summary>The number of live peers and tombstones from which further clients are not tracked. It bounds a table's digest.</summary>
+    public int MaxTableRows { get; init; } = 15_000;
 
     /// <summary>The maximum size of the rumors piggybacked on one message.</summary>
     public int RumorBytes { get; init; } = 1_200;

@@ -149,7 +149,8 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
     public bool TryWrite(ulong table, long version, ByteWriter into)
     {
         if (table == Table && version >= Version) return false;
-        bool whole = table != Table || version < _forgotten;
+        bool whole = table != Table || version < _forgotten
+            || (_entries.Count > Options.MaxPeers && _entries.Values.Count(e => e.Version > version) > Options.MaxPeers); // fits a frame
         into.UInt64(Table);
         into.Int64(Version);
         into.Bool(whole);

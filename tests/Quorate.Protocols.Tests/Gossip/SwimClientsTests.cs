@@ -118,6 +118,19 @@ public class SwimClientsTests
         Assert.Equal(PeerState.Dead, stage.StateOf(B));
     }
 
+    [Theory]
+    [InlineData(5, true)]
+    [InlineData(4, false)]
+    public void A_departed_client_frees_its_place_unless_there_are_too_many_tombstones(int maxRows, bool isListed)
+    {
+        var stage = new SwimStage(options: new SwimOptions { MaxPeers = 4, MaxTableRows = maxRows }, others: [A, B]);
+        var departed = new PeerId(987_654);
+        stage.Does((core, now, step) => core.Connect(now, departed, 1, s_said, step));
+        stage.Does((core, now, step) => core.Disconnect(now, departed, 1, leaves: true, step));
+        stage.Does((core, now, step) => core.Connect(now, s_client, 1, s_said, step));
+        Assert.Equal(isListed, stage.StateOf(s_client) == PeerState.Alive);
+    }
+
     [Fact]
     public void A_full_table_takes_no_client_and_every_member()
     {
