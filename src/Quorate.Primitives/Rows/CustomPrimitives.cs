@@ -16,7 +16,9 @@ internal sealed class CustomPrimitives(IReadOnlyDictionary<string, CustomFunctio
     {
         var mark = FenceMark.Read(ref arguments);
         byte[] request = arguments.Sized().ToArray();
-        if ((CustomOperation)operation != CustomOperation.Ask) throw new FunctionException("it can only be asked");
+        var growth = operation == CustomLog.AskWithoutGrowth && rows.Level >= RulesLevel.V6 ? new RowGrowth() : null;
+        if (growth is null && (CustomOperation)operation != CustomOperation.Ask) throw new FunctionException("it can only be asked");
+        var (isDiskFull, refusal) = growth is null ? (false, "") : (arguments.Bool(), arguments.Text());
         if (arguments.Failed) return AnswerCode.Invalid; // the caller reports it
         if (rows.IsFenced(mark)) return AnswerCode.Fenced;
         string kind = KindOf(rows.Name);
@@ -28,8 +30,14 @@ internal sealed class CustomPrimitives(IReadOnlyDictionary<string, CustomFunctio
             throw new FunctionException(
                 $"no primitive \"{kind}\" is registered at the leader: add it at every member, by services.AddQuoratePrimitive");
         }
-        byte[] response = Run(kind, function, request, rows);
+        byte[] response = Run(kind, function, request, rows, growth);
         rows.Spend(0); // the function may have caught the exception for exceeding its budget
+        if (growth is not null && (growth.NetBytes > 0 || (isDiskFull && growth.WrittenBytes + response.Length > CustomLog.FullDiskBytes)))
+        {
+            rows.RollbackKeepingLevel();
+            answer.Text(refusal);
+            return AnswerCode.NoRoom;
+        }
         answer.Sized(response);
         return AnswerCode.Done;
     }
@@ -37,8 +45,9 @@ internal sealed class CustomPrimitives(IReadOnlyDictionary<string, CustomFunctio
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
         throw new FunctionException("a user's own primitive has no reads");
 
-    private static byte[] Run(string kind, CustomFunction function, byte[] request, Rows rows)
+    private static byte[] Run(string kind, CustomFunction function, byte[] request, Rows rows, RowGrowth? growth)
     {
+        rows.Growth = growth;
         try
         {
             return function(request, rows);
@@ -46,6 +55,10 @@ internal sealed class CustomPrimitives(IReadOnlyDictionary<string, CustomFunctio
         catch (Exception failed) when (failed is not FunctionException)
         {
             throw new FunctionException($"the primitive \"{kind}\" failed, and nothing changed: {failed.GetType().Name}: {failed.Message}");
+        }
+        finally
+        {
+            rows.Growth = null;
         }
     }
 

@@ -35,6 +35,9 @@ internal sealed class Rows
     /// <summary>Gets what the member knows about groups, or null for the store's internal rows.</summary>
     internal Groups.GroupChecks? GroupChecks { get; init; }
 
+    /// <summary>Gets or sets what measures <see cref="SetValue"/> and <see cref="Delete"/> while a function must not add data.</summary>
+    internal RowGrowth? Growth { get; set; }
+
     /// <summary>Gets the key families if these are the rows of a map or counter map in a client's request, and otherwise null.</summary>
     internal KeyFamilies? Families
     {
@@ -150,12 +153,14 @@ internal sealed class Rows
     public void SetValue(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
     {
         SpendChange(key, value);
+        Growth?.BeforeSet(this, key, value.Length);
         _pending.SetValue(Changed(key), value, Version);
     }
 
     public void Delete(ReadOnlySpan<byte> key)
     {
         SpendChange(key, default);
+        Growth?.BeforeDelete(this, key);
         _pending.Delete(Changed(key));
     }
 

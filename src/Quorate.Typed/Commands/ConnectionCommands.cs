@@ -66,7 +66,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
         int cost = UnconfirmedResponses.CostOf(asked);
         var denial = client.Access.Authorize(asked);
         bool releases = denial is not null && OwnedEntries.IsRemoval(asked, client.Frontend.Store, client.SessionId);
-        if (((releases ? null : denial) ?? CheckLimits(command, asked, request.Length, cost)) is { } refusal)
+        if (((releases ? null : denial) ?? CheckLimits(command, asked, request, cost)) is { } refusal)
         {
             client.Access.AuditRefused(asked, refusal);
             client.RefuseFrame(ClientFrame.Command, number, refusal.Code, refusal.Reason);
@@ -84,21 +84,31 @@ internal sealed class ConnectionCommands(TypedConnection client)
         return true;
     }
 
-    /// <summary>Checks an authorized command against the limits of this member.</summary>
-    private Refusal? CheckLimits(in PrimitiveRequest command, in ClientRequest asked, int bytes, int responseCost)
+    /// <summary>Checks an authorized command against the limits of this member. It may restrict the encoded request.</summary>
+    private Refusal? CheckLimits(in PrimitiveRequest command, in ClientRequest asked, ByteWriter request, int responseCost)
     {
         if (CheckGroupCommand(command) is { } outdated) return new(AnswerCode.Invalid, outdated);
         if (KeyPlacement.Check(client.Frontend.Cluster.Keys, ClientFrame.Command, asked) is { } misplaced) return misplaced;
-        int max = client.Sessions.MaxRequestBytes;
+        int max = client.Sessions.MaxRequestBytes, bytes = request.Length;
         if (bytes > max) return new(AnswerCode.Invalid, $"a command may have {max} bytes, and this one has {bytes}");
         if (command.Number - command.Confirmed > MaxUnconfirmed)
             return new(AnswerCode.Busy, $"{MaxUnconfirmed} responses are waiting to be confirmed");
-        if (CapacityRules.Check(asked, client.Sessions) is { } full) return full;
+        if (CapacityRules.Check(asked, client.Sessions) is { } full && !TryForbidGrowth(command, request, full.Reason)) return full;
         bool hasReserve = client.Sessions.HasReserve;
         if (!hasReserve && AbortRecords.Check(asked, client.Frontend.Store, client.Sessions) is { } noRecord) return noRecord;
         if (_responses.Check(responseCost, hasReserve) is { } unconfirmed) return unconfirmed;
-        return client.Sessions.HasWindowFor(bytes) ? null
+        return client.Sessions.HasWindowFor(request.Length) ? null
             : new(AnswerCode.Busy, "this member has too many commands in progress");
+    }
+
+    /// <summary>Leaves the refusal of a custom primitive's request to the leader, which learns whether it adds data.</summary>
+    private bool TryForbidGrowth(in PrimitiveRequest command, ByteWriter request, string reason)
+    {
+        if (command is not { Kind: PrimitiveKind.Own, Operation: (byte)CustomOperation.Ask, Level: >= RulesLevel.V6 }) return false;
+        request.Array[request.Length - command.Arguments.Length - 1] = CustomLog.AskWithoutGrowth;
+        request.Bool(!client.Sessions.HasDiskSpace);
+        request.Text(reason);
+        return request.Length <= client.Sessions.MaxRequestBytes;
     }
 
     /// <summary>Checks a command on partition groups against what this member knows of the others.</summary>

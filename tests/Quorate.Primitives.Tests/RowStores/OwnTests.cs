@@ -22,6 +22,32 @@ public sealed class OwnTests
         return [build, .. request];
     };
 
+    [Theory]
+    [InlineData(CustomLog.FullDiskBytes - 1, true, true)]
+    [InlineData(CustomLog.FullDiskBytes, true, false)]
+    [InlineData(5_000, false, true)]
+    [InlineData(5_001, false, false)]
+    public void Without_capacity_a_function_may_not_add_data_or_fill_the_log(int bytes, bool isDiskFull, bool isApplied)
+    {
+        CustomFunction store = static (request, rows) =>
+        {
+            rows.SetValue([1], request);
+            return [];
+        };
+        var partition = new Partition(With("shop", store), With("shop", store)) { Level = RulesLevel.V6 };
+        Ask(partition, "shop/a", static a => Assert.Equal(AnswerCode.Done, a.Code), new byte[5_000]);
+        partition.Send(1, PrimitiveKind.Own, "shop/a", CustomLog.AskWithoutGrowth, w =>
+        {
+            default(FenceMark).Write(w);
+            w.Sized(new byte[bytes]);
+            w.Bool(isDiskFull);
+            w.Text("full");
+        }, a => Assert.Equal(isApplied ? AnswerCode.Done : AnswerCode.NoRoom, a.Code));
+        partition.Settle();
+        Assert.True(partition.Leader.Store.TryGetRow(PrimitiveKind.Own, "shop/a"u8, [1], out var row));
+        Assert.Equal(isApplied ? bytes : 5_000, row.Value.Length);
+    }
+
     [Fact]
     public void Members_with_other_builds_have_the_same_rows()
     {

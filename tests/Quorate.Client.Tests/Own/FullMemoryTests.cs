@@ -1,0 +1,44 @@
+using Microsoft.Extensions.DependencyInjection;
+using Quorate.Shell;
+
+namespace Quorate.Client.Tests.Own;
+
+public sealed class FullMemoryTests
+{
+    [Fact]
+    public async Task A_full_member_refuses_only_the_custom_requests_that_add_data()
+    {
+        await using var services = new ServiceCollection().AddLogging()
+            .AddQuorate(o => (o.Storage, o.ZooKeeper, o.MemoryBudget) = ("memory", "127.0.0.1:0", 16 << 20))
+            .AddQuoratePrimitive("resize", new Resize()).BuildServiceProvider();
+        var member = services.GetRequiredService<QuorateMember>();
+        member.Start();
+        await member.Serving;
+        await using var client = QuorateClient.Create(member.ZooKeeper);
+        var row = client.GetCustom("resize", "a");
+        await row.AskAsync<int, int>(100);
+        await Assert.ThrowsAsync<QuorateUnavailableException>(async () =>
+        {
+            for (int i = 0; i < 1_000; i++) await client.GetMap<int, byte[]>("filler").SetAsync(i, new byte[100_000]);
+        });
+
+        var full = await Assert.ThrowsAsync<QuorateUnavailableException>(() => row.AskAsync<int, int>(101));
+        Assert.Contains("memory", full.Message, StringComparison.Ordinal);
+        Assert.Equal(100, await row.AskAsync<int, int>(100));
+        Assert.Equal(100, await row.AskAsync<int, int>(50));
+        Assert.Equal(50, await row.AskAsync<int, int>(0));
+        Assert.Equal(0, await row.AskAsync<int, int>(0));
+    }
+
+    /// <summary>Sets the size of its row, and returns the previous size.</summary>
+    private sealed class Resize : CustomPrimitive<int, int>
+    {
+        public override int Answer(int request, CustomRows rows)
+        {
+            int before = rows.Get<byte[]>("row")?.Length ?? 0;
+            if (request == 0) rows.Remove("row");
+            else rows.Set("row", new byte[request]);
+            return before;
+        }
+    }
+}
