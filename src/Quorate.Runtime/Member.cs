@@ -131,6 +131,9 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         if (Host?.Recorded is { } present) _staleDirectories.Know(present.Configuration);
     }
 
+    /// <summary>Gets the time of the current turn.</summary>
+    public Instant Now => _now;
+
     /// <summary>
     /// Starts a turn, before any input is read. After a pause, every link is pinged, and input that arrives before the reply counts as
     /// stale (DESIGN §3, Time).

@@ -8,8 +8,13 @@ internal abstract class GossipCall(GossipFrame kind, byte[] arguments)
     public GossipFrame Kind => kind;
     public byte[] Arguments => arguments;
 
-    /// <summary>Gets whether the request may be sent again after its answer was lost.</summary>
-    public bool MayRepeat => kind != GossipFrame.Add;
+    /// <summary>
+    /// Gets whether the request may be sent again after its answer was lost. A write may not: its first copy could outlive the second one,
+    /// and undo later writes.
+    /// </summary>
+    public bool MayRepeat => kind is GossipFrame.Read or GossipFrame.List or GossipFrame.Watch;
+
+    internal bool IsCanceled { get; set; }
 
     internal long Id { get; set; }
 
@@ -40,7 +45,11 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     private readonly SortedDictionary<long, GossipCall> _unsent = [], _sent = [];
     private Connection? _connection;
     private long _now, _id, _handshakeDeadline;
+    private long _clockRequestedAt = Instant.Never;
     private ulong _cluster;
+
+    /// <summary>The member's last reported time, and the local time of its arrival. Null if the member has no write deadlines.</summary>
+    private (long Member, long Local)? _clock;
 
     public long NextWake { get; private set; } = Instant.Never;
     public bool IsServed { get; private set; }
@@ -53,7 +62,9 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     private long ResponseTimeout => settings.SessionTimeoutMicros / 3;
 
     private long ResponseDeadline => _connection is null ? Instant.Never : !IsServed ? _handshakeDeadline
-        : _sent.Count > 0 ? _sent.First().Value.SentAt + ResponseTimeout : Instant.Never;
+        : WaitingSince is not Instant.Never and var since ? since + ResponseTimeout : Instant.Never;
+
+    private long WaitingSince => Math.Min(_clockRequestedAt, _sent.Count > 0 ? _sent.First().Value.SentAt : Instant.Never);
 
     public void BeginTurn(Instant now) => _now = now.Micros;
 
@@ -65,7 +76,12 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     }
 
     /// <summary>Ends a call without a callback. Returns whether it was on its way to a member.</summary>
-    public bool Cancel(GossipCall call) => !_unsent.Remove(call.Id) && _sent.Remove(call.Id);
+    /// <remarks>The member must still answer in time. Otherwise, callers with short timeouts would never leave a stalled member.</remarks>
+    public bool Cancel(GossipCall call)
+    {
+        call.IsCanceled = true;
+        return !_unsent.Remove(call.Id) && _sent.ContainsKey(call.Id);
+    }
 
     public void Poll(Instant now)
     {
@@ -74,8 +90,9 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         if (ResponseDeadline <= _now) Disconnect("the member did not respond in time");
         if (!IsServed) FailExpired();
         if (_connection is null && _unsent.Count > 0 && _dialer.DialAt <= _now) Dial();
-        while (IsServed && _unsent.Count > 0 && _connection!.Unsent < ClientLimits.MaxUnsentBytes) Send(_unsent.First().Value);
-        long next = _unsent.Count == 0 ? Instant.Never : IsServed ? _now + ClientLimits.FullBufferRetryMicros
+        SendWaiting();
+        long next = _unsent.Count == 0 || _clockRequestedAt != Instant.Never ? Instant.Never
+            : IsServed ? _now + ClientLimits.FullBufferRetryMicros
             : Math.Min(_unsent.Values.Min(static call => call.Deadline), _connection is null ? _dialer.DialAt : Instant.Never);
         NextWake = Math.Min(next, ResponseDeadline);
     }
@@ -111,7 +128,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
             if (broken) Disconnect(ClientLimits.NotQuorate);
             if (frame.IsEmpty) break;
             used += sizeof(int) + frame.Length;
-            Receive(new ByteReader(frame[1..]));
+            Receive(frame[0], new ByteReader(frame[1..]));
         }
         return connection == _connection ? used : bytes.Length;
     }
@@ -123,7 +140,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
 
     private static GossipCall[] TakeAll(SortedDictionary<long, GossipCall> calls)
     {
-        GossipCall[] all = [.. calls.Values];
+        GossipCall[] all = [.. calls.Values.Where(static call => !call.IsCanceled)];
         calls.Clear();
         return all;
     }
@@ -136,34 +153,58 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         _connection = _dialer.Dial(this);
     }
 
+    private void SendWaiting()
+    {
+        while (IsServed && _unsent.Count > 0 && _clockRequestedAt == Instant.Never && _connection!.Unsent < ClientLimits.MaxUnsentBytes)
+        {
+            var call = _unsent.First().Value;
+            if (!call.MayRepeat && _clock is { } clock && _now - clock.Local > ResponseTimeout) RequestClock(); // clocks drift apart
+            else Send(call);
+        }
+    }
+
+    private void RequestClock()
+    {
+        _clockRequestedAt = _now;
+        var w = _connection!.Output;
+        int frame = TypedFrames.Begin(w, GossipWire.ClockFrame);
+        w.Int64(0);
+        TypedFrames.End(w, frame);
+        _connection.Flush();
+    }
+
+    /// <summary>Sends a call. A write expires shortly before the earliest time at which the client can give up on this member.</summary>
     private void Send(GossipCall call)
     {
         _unsent.Remove(call.Id);
         _sent.Add(call.Id, call);
         call.SentAt = _now;
         var w = _connection!.Output;
-        int frame = TypedFrames.Begin(w, (byte)call.Kind);
+        var clock = call.MayRepeat ? null : _clock;
+        int frame = TypedFrames.Begin(w, (byte)((byte)call.Kind | (clock is null ? 0 : GossipWire.HasDeadline)));
         w.Int64(call.Id);
+        if (clock is var (member, local)) w.Int64(member + (ResponseDeadline - local) - ResponseTimeout / 10);
         w.Bytes(call.Arguments);
         TypedFrames.End(w, frame);
         _connection.Flush();
     }
 
-    private void Receive(ByteReader r)
+    private void Receive(byte kind, ByteReader r)
     {
         long id = r.Int64();
         var code = (AnswerCode)r.Byte();
         if (!IsServed) ReceiveHandshake(code, r);
+        else if (kind == GossipWire.ClockFrame) (_clock, _clockRequestedAt) = ((r.Int64(), _now), Instant.Never);
         else if (code == AnswerCode.Busy)
         {
-            // The request had no effect, and the member closes the connection.
-            if (_sent.Remove(id, out var refused)) _unsent.Add(id, refused);
+            // The member has answered every write that it applied, and applies no further ones from this connection.
+            foreach (var refused in TakeAll(_sent)) _unsent.Add(refused.Id, refused);
             Disconnect(r.Text());
         }
         else if (_sent.Remove(id, out var call))
         {
             _dialer.Failures = 0;
-            call.OnReply(code, ref r);
+            if (!call.IsCanceled) call.OnReply(code, ref r);
         }
     }
 
@@ -172,6 +213,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         var refusal = r;
         string reason = r.Text();
         ulong cluster = ClusterIds.Read(ref r);
+        _clock = r.Remaining >= sizeof(long) ? (r.Int64(), _now) : null;
         var identity = settings.Identity;
 
         // Without a quorum the root cannot learn the cluster. The first member that serves this group then decides.
@@ -194,6 +236,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     {
         _connection?.Abort();
         (_connection, IsServed, LastError) = (null, false, $"{_dialer.Server}: {reason}");
+        _clockRequestedAt = Instant.Never;
         _dialer.ScheduleRetry(_now, failed: true);
         foreach (var call in TakeAll(_sent))
         {

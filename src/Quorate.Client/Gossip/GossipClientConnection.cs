@@ -42,7 +42,7 @@ internal sealed class GossipClientConnection : ILoopClient
     public async Task<byte[]> SendAsync(GossipFrame kind, byte[] arguments, bool isWatching, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        if (1 + sizeof(long) + arguments.Length is > TypedFrames.MaxBytes and var bytes)
+        if (1 + 2 * sizeof(long) + arguments.Length is > TypedFrames.MaxBytes and var bytes)
             throw new InvalidOperationException($"The request has {bytes} bytes. A gossip value must be smaller than 1 MiB.");
         var timeout = isWatching ? null : _client.OperationTimeout;
         var call = new Request(this, kind,
@@ -141,7 +141,9 @@ internal sealed class GossipClientConnection : ILoopClient
             _answer.TrySetException(owner.Unavailable(reason, owner._client.SessionTimeout));
 
         protected internal override void OnOutcomeUnknown(string reason) => _answer.TrySetException(
-            new QuorateOutcomeUnknownException($"The addition was not answered: {reason}. The amount was added once or not at all."));
+            new QuorateOutcomeUnknownException(Kind == GossipFrame.Add
+                ? $"The addition was not answered: {reason}. The amount was added once or not at all."
+                : $"The write to the group \"{owner._group}\" was not answered: {reason}. It was applied once or not at all."));
 
         private static Exception RefusalOf(AnswerCode code, string reason) => code switch
         {

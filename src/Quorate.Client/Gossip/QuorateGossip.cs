@@ -7,7 +7,8 @@ namespace Quorate;
 /// <remarks>
 /// The connected member answers each call from its own copy, and the members synchronize their copies in the background. Reads may be
 /// stale, and concurrent writes are all accepted, so this data cannot provide mutual exclusion. The data is kept only in the members'
-/// memory, and is lost if all members stop.
+/// memory, and is lost if all members stop. A write whose response is lost throws <see cref="QuorateOutcomeUnknownException"/>; it was
+/// applied once or not at all.
 /// </remarks>
 [Experimental("QUORATE001")]
 public abstract class QuorateGossip

@@ -103,14 +103,20 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
     private bool HandleFrame(Connection connection, ReadOnlySpan<byte> frame)
     {
         var r = new ByteReader(frame);
-        var kind = (GossipFrame)r.Byte();
-        long id = r.Int64();
+        var kind = (GossipFrame)(r.Byte() & ~GossipWire.HasDeadline);
+        long id = r.Int64(), deadline = (frame[0] & GossipWire.HasDeadline) != 0 ? r.Int64() : Instant.Never;
         if (kind == GossipFrame.Hello != !_isHandshakeDone) return false;
         if (kind == GossipFrame.Hello) return HandleHello(id, ref r);
+        if ((byte)kind == GossipWire.ClockFrame)
+        {
+            AnswerClock(id);
+            return r.Ok;
+        }
         var primitive = (PrimitiveKind)r.Byte();
         var request = new ClientRequest(RequestPath.Gossip, primitive, r.Sized(), (byte)kind, default);
         if (request.Operation is null) return false;
         var refusal = _access.Authorize(request) ?? Validate(kind, request, ref r) ?? CapacityRules.Check(request, member.Sessions);
+        if (deadline <= member.Now.Micros) refusal ??= new(AnswerCode.Busy, "the member read the request after its deadline");
         if (refusal is null && kind == GossipFrame.Watch) return Watch(id, ref r);
         if (refusal is null && kind is GossipFrame.Write or GossipFrame.Remove) _rewritten += Core!.State.Find(_key.Written).Length;
         var answer = connection.Output;
@@ -128,6 +134,14 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         TypedFrames.End(answer, start);
         _access.AuditAnswered(request, answer.Written[code..]);
         return answer.Written[code] != (byte)AnswerCode.Busy; // disconnecting makes the client try another member
+    }
+
+    private void AnswerClock(long id)
+    {
+        int start = Begin(own.Output, (GossipFrame)GossipWire.ClockFrame, id);
+        own.Output.Byte((byte)AnswerCode.Done);
+        own.Output.Int64(member.Now.Micros);
+        TypedFrames.End(own.Output, start);
     }
 
     private bool Watch(long id, ref ByteReader r)
@@ -232,6 +246,7 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         own.Output.Byte((byte)code);
         own.Output.Text(reason);
         ClusterIds.Write(own.Output, member.ClusterId);
+        if (code == AnswerCode.Done) own.Output.Int64(member.Now.Micros);
         TypedFrames.End(own.Output, start);
         own.Flush();
     }

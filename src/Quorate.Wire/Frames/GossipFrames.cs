@@ -9,7 +9,7 @@ internal enum GossipFrame : byte
 {
     /// <summary>
     /// The first frame. Int64 id; Text group; Text user; Text password. Answer: <see cref="AnswerCode"/>, Text reason,
-    /// <see cref="ClusterIds"/>.
+    /// <see cref="ClusterIds"/>, and if the code is Done, Int64 the member's clock (<see cref="GossipWire.ClockFrame"/>).
     /// </summary>
     Hello = 1,
 
@@ -48,6 +48,12 @@ internal enum GossipFrame : byte
 /// <summary>Constants of the gossip client protocol.</summary>
 internal static class GossipWire
 {
+    /// <summary>The frame that reads the member's monotonic clock. Int64 id. Answer: Done, Int64 microseconds.</summary>
+    public const byte ClockFrame = 64;
+
+    /// <summary>Added to a frame's kind if an Int64 follows the id: the member's time from which it refuses the request as Busy.</summary>
+    public const byte HasDeadline = 128;
+
     /// <summary>Gets the first four bytes that a gossip client sends.</summary>
     public static ReadOnlySpan<byte> Magic => "quog"u8;
 }

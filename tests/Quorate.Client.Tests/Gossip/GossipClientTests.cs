@@ -15,10 +15,25 @@ public sealed class GossipClientTests
         var flag = client.GetGossip("presence").GetFlag("up");
         await flag.RaiseAsync();
         cluster.Isolate(10);
-        var cut = await Assert.ThrowsAsync<QuorateUnavailableException>(() => flag.RaiseAsync());
+        var cut = await Assert.ThrowsAsync<QuorateUnavailableException>(() => flag.GetAsync());
         Assert.Contains("no route to host", cut.Message, StringComparison.Ordinal);
         cluster.Heal();
         await flag.RaiseAsync();
+    }
+
+    [Fact]
+    public async Task Options_that_a_gossip_group_would_ignore_are_refused()
+    {
+        await using var cluster = await QuorateInMemoryCluster.StartAsync();
+        await using var client = cluster.Connect(10);
+        QuorateGroupOptions[] all =
+            [new() { Labels = "zone=a" }, new() { Replicas = 2 }, new() { Partitions = 5 }, new() { Storage = "mapped" }];
+        foreach (var options in all)
+        {
+            options.Protocol = "gossip";
+            var refused = await Assert.ThrowsAsync<InvalidOperationException>(() => client.Groups.CreateAsync("presence", options));
+            Assert.Contains("Omit the option", refused.Message, StringComparison.Ordinal);
+        }
     }
 
     [Fact]

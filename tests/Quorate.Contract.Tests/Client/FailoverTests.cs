@@ -63,6 +63,30 @@ public sealed class FailoverTests : IDisposable
             await Wait.UntilAsync(async () => await map.SeeAllAsync(Stop).ToArrayAsync(Stop) is { Length: 100 } and [{ Key: 0 }, ..]);
     }
 
+    [Fact]
+    public async Task A_member_that_resumes_discards_the_gossip_write_that_its_client_gave_up_on()
+    {
+        await SharedCluster.CreateGroupsAsync(_cluster);
+        await using var writer = _cluster.Connect(options =>
+            (options.ConnectionString, options.SessionTimeout) = (_cluster[0].Address, TimeSpan.FromSeconds(9)));
+        await writer.GetCounter("addresses").IncrementAsync(Stop); // the client learns of the other members
+        var map = writer.GetGossip(SharedCluster.GossipGroup).GetMap<int, int>("stalled");
+        await map.PutAsync(0, 0, null, Stop);
+        await Task.Delay(100, Stop); // the member finishes its turn
+
+        _cluster[0].Pause();
+        await Task.Delay(100, Stop); // the signal arrives
+        await Assert.ThrowsAsync<QuorateOutcomeUnknownException>(() => map.PutAsync(1, 1, null, Stop));
+        await map.RemoveAsync(1, null, Stop);
+        await map.PutAsync(2, 2, null, Stop);
+        _cluster[0].Continue();
+
+        await using var reader = _cluster.Connect(options => options.ConnectionString = _cluster[0].Address);
+        var resumed = reader.GetGossip(SharedCluster.GossipGroup).GetMap<int, int>("stalled");
+        await Wait.UntilAsync(async () => await resumed.GetAsync(2, Stop) is not null);
+        Assert.Null(await resumed.GetAsync(1, Stop));
+    }
+
     public void Dispose()
     {
         _timeout.Dispose();

@@ -1,0 +1,117 @@
+using Quorate.Client.Core;
+using Quorate.Client.Tests.Core;
+using Quorate.Wire;
+
+namespace Quorate.Client.Tests.Gossip;
+
+/// <summary>Tests what a gossip client sends when its member stalls or refuses a request.</summary>
+public sealed class GossipCoreTests
+{
+    private const long Second = Stage.Second, MemberTime = 500 * Second;
+    private readonly ScriptedNetwork _network = new();
+    private readonly GossipCore _core;
+    private long _now;
+
+    public GossipCoreTests() => _core = new(_network, new ClientSettings { Servers = ["a:1", "b:1"], SessionTimeoutMillis = 9_000 }, "g");
+
+    [Fact]
+    public void Writes_expire_before_the_client_leaves_a_stalled_member_and_only_reads_are_resent()
+    {
+        var write = Submit(GossipFrame.Write);
+        Serve();
+        Run(2 * Second);
+        var remove = Submit(GossipFrame.Remove);
+        Assert.Equal([MemberTime + 2_700_000, MemberTime + 2_700_000], TakeFrames().Select(static f => BitConverter.ToInt64(f, 9)));
+        Submit(GossipFrame.Read);
+        Run(Second);
+        Assert.Equal(("unknown", "unknown"), (write.Outcome, remove.Outcome));
+        Run(Second);
+        Serve();
+        Assert.Equal((byte)GossipFrame.Read, Assert.Single(TakeFrames())[0]);
+    }
+
+    [Fact]
+    public void A_stalled_member_is_dropped_although_every_call_was_canceled()
+    {
+        var call = Submit(GossipFrame.Write);
+        Serve();
+        Assert.True(_core.Cancel(call));
+        Run(3 * Second);
+        Assert.True(_network.Dials[0].IsAborted);
+        Assert.Null(call.Outcome);
+    }
+
+    [Fact]
+    public void Writes_after_a_refused_one_are_resent_and_an_older_member_gets_no_deadline()
+    {
+        var first = Submit(GossipFrame.Write);
+        Submit(GossipFrame.Add);
+        Serve();
+        Answer((byte)GossipFrame.Write, first.Id, AnswerCode.Busy, static w => w.Text("stopping"));
+        Run(Second);
+        Serve(hasClock: false);
+        Assert.Equal([GossipFrame.Write, GossipFrame.Add], TakeFrames().Select(static f => (GossipFrame)f[0]));
+    }
+
+    [Fact]
+    public void A_write_waits_for_a_recent_reading_of_the_members_clock()
+    {
+        var read = Submit(GossipFrame.Read);
+        Serve();
+        Answer((byte)GossipFrame.Read, read.Id, AnswerCode.Done, static _ => { });
+        TakeFrames();
+        Run(100 * Second);
+        Submit(GossipFrame.Write);
+        Assert.Equal(GossipWire.ClockFrame, Assert.Single(TakeFrames())[0]);
+        Answer(GossipWire.ClockFrame, 0, AnswerCode.Done, static w => w.Int64(2 * MemberTime));
+        Assert.Equal(2 * MemberTime + 2_700_000, BitConverter.ToInt64(Assert.Single(TakeFrames()), 9));
+    }
+
+    private void Run(long micros) => _core.Poll(new Instant(_now += micros, 0));
+
+    private RecordedCall Submit(GossipFrame kind)
+    {
+        var call = new RecordedCall(kind);
+        _core.Submit(call);
+        Run(0);
+        return call;
+    }
+
+    private void Serve(bool hasClock = true) => Answer((byte)GossipFrame.Hello, 0, AnswerCode.Done, w =>
+    {
+        w.Text("");
+        ClusterIds.Write(w, 1);
+        if (hasClock) w.Int64(MemberTime);
+    });
+
+    private void Answer(byte kind, long id, AnswerCode code, Action<ByteWriter> fields)
+    {
+        var w = new ByteWriter();
+        int start = TypedFrames.Begin(w, kind);
+        w.Int64(id);
+        w.Byte((byte)code);
+        fields(w);
+        TypedFrames.End(w, start);
+        ((IConnectionOwner)_core).OnBytes(_network.Last, w.Written);
+        Run(0);
+    }
+
+    private List<byte[]> TakeFrames()
+    {
+        var frames = new List<byte[]>();
+        for (var r = new ByteReader(_network.Last.Output.Written); !r.AtEnd;) frames.Add(r.Sized().ToArray());
+        _network.Last.Output.Clear();
+        return frames;
+    }
+
+    private sealed class RecordedCall(GossipFrame kind) : GossipCall(kind, [])
+    {
+        public string? Outcome { get; private set; }
+
+        protected internal override void OnReply(AnswerCode code, ref ByteReader rest) => Outcome = "answered";
+
+        protected internal override void OnUnavailable(string reason) => Outcome = "unavailable";
+
+        protected internal override void OnOutcomeUnknown(string reason) => Outcome = "unknown";
+    }
+}
