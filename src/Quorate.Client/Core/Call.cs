@@ -78,6 +78,9 @@ internal abstract class Query(PrimitiveKind kind, byte[] name, byte operation) :
     /// <summary>Gets whether a lost connection ends the query with <see cref="OnConnectionLost"/> instead of repeating it.</summary>
     protected internal virtual bool IsUnrepeatable => false;
 
+    /// <summary>Gets whether the client pings its member more often while this query waits, to detect a stall sooner.</summary>
+    protected internal virtual bool ProbesMember => false;
+
     protected internal virtual void OnConnectionLost(string reason) { }
 
     /// <summary>Gets or sets whether a member may have received the query.</summary>

@@ -91,13 +91,14 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         Waiters.Expire();
         while (_timeouts.FirstExpired is { } call) Fail(call, LastError);
         Routes.Poll(LastError);
+        if (Queries.TakeProbe()) _session.CheckConnection();
         if (IsServed)
         {
             _session.PingIfDue();
             Registrations.RetryDelayed();
             SendRequests();
         }
-        return NextWake = ComputeNextWake();
+        return NextWake = Math.Min(ComputeNextWake(), Queries.ProbeAt);
     }
 
     /// <summary>

@@ -5,11 +5,24 @@ namespace Quorate.Client.Core;
 /// <summary>Tracks the queries that have no reply yet, and sends them again after a reconnect.</summary>
 internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts, PendingReads reads)
 {
+    private const long ProbeMicros = 500_000;
     private readonly Dictionary<long, Query> _byId = [];
     private readonly LinkedList<Query> _inOrder = new();
 
     /// <summary>Gets whether the current connection was used for messages. A reconnect could then lose some of them.</summary>
     public bool CarriesMessages { get; private set; }
+
+    /// <summary>Gets when <see cref="TakeProbe"/> must be called next.</summary>
+    public long ProbeAt { get; private set; } = Instant.Never;
+
+    /// <summary>Returns whether a ping is due for <see cref="Query.ProbesMember"/>, and schedules the next one.</summary>
+    public bool TakeProbe()
+    {
+        if (ProbeAt > channel.Now) return false;
+        bool isWaiting = _inOrder.Any(static q => q.ProbesMember && q.IsSent);
+        ProbeAt = isWaiting ? channel.Now + ProbeMicros : Instant.Never;
+        return isWaiting;
+    }
 
     /// <summary>Submits a query. It ends with <see cref="Query.OnReply"/> or <see cref="Call.OnUnavailable"/>.</summary>
     public void Submit(Query query)
@@ -100,6 +113,7 @@ internal sealed class QueryTracker(SessionChannel channel, CallTimeouts timeouts
         w.Byte(query.Operation);
         query.Write(w);
         query.IsSent = true;
+        if (query.ProbesMember) ProbeAt = Math.Min(ProbeAt, channel.Now + ProbeMicros);
         CarriesMessages |= query.Kind == MessageLimits.Kind;
         channel.Send(w, frame);
     }

@@ -26,7 +26,7 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
         ulong recipient = NumberOf(to);
         byte[] message = Arguments(topic, value, w => w.UInt64(recipient));
         byte[] answer = await new MessageCall(client, topic, MessageOperation.Send, message)
-            .RunAsync(client.Messaging.Messages, client.OperationTimeout, cancellationToken).ConfigureAwait(false);
+            .RunAsync(client.Messaging.Sends, client.OperationTimeout, cancellationToken).ConfigureAwait(false);
         if (FailureOf(answer, topic, to, "subscriber", default) is { } failure) throw failure;
     }
 

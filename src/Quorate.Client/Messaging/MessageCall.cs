@@ -10,6 +10,8 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
 {
     private readonly TaskCompletionSource<byte[]> _answer = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+    public string Topic => topic;
+
     public int Bytes => arguments.Length;
 
     public bool IsCompleted => _answer.Task.IsCompleted;
@@ -20,6 +22,8 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
     protected internal override bool WaitsForSeenVersion => false;
 
     protected internal override bool IsUnrepeatable => true;
+
+    protected internal override bool ProbesMember => Window is not null;
 
     /// <summary>Runs the call, and ends it after the timeout. While a member serves, the message may be on its way by then.</summary>
     public Task<byte[]> RunAsync(MessageWindow window, TimeSpan? timeout, CancellationToken cancellationToken) => Deadline.RunAsync(
@@ -77,12 +81,14 @@ internal class MessageCall(ConnectedClient client, string topic, MessageOperatio
 
     private void Begin(PartitionSession at)
     {
+        if (operation is MessageOperation.Publish or MessageOperation.Send) Window = client.Messaging.FindWaiting(topic) ?? Window;
         if (Window is { } window) window.Add(at, this);
         else if (!IsCompleted) at.Core.Queries.Submit(this);
     }
 
     private void Forget(PartitionSession at)
     {
+        if (IsSent && Window is not null) return; // it counts toward the member's limits until the member answers
         at.Core.Queries.Cancel(this);
         Window?.Ended(this);
     }
@@ -96,13 +102,16 @@ internal sealed class MessageWindow(int maxBytes, int max)
 {
     private readonly Queue<MessageCall> _waiting = new();
     private readonly HashSet<MessageCall> _open = [];
+    private readonly Dictionary<string, int> _waitingByTopic = [];
     private PartitionSession? _at;
     private long _bytes;
+
+    public bool HasWaiting(string topic) => _waitingByTopic.ContainsKey(topic);
 
     public void Add(PartitionSession at, MessageCall call)
     {
         _at = at;
-        _waiting.Enqueue(call);
+        Enqueue(call);
         SendWaiting();
     }
 
@@ -120,10 +129,17 @@ internal sealed class MessageWindow(int maxBytes, int max)
         _bytes -= call.Bytes;
         MessageCall[] others = [.. _waiting];
         _waiting.Clear();
+        _waitingByTopic.Clear();
         foreach (var other in others)
-            if (other.WaitsIndefinitely && !_at!.Core.IsClosed) _waiting.Enqueue(other);
+            if (other.WaitsIndefinitely && !_at!.Core.IsClosed) Enqueue(other);
             else other.OnUnavailable(reason);
         SendWaiting();
+    }
+
+    private void Enqueue(MessageCall call)
+    {
+        _waiting.Enqueue(call);
+        _waitingByTopic[call.Topic] = _waitingByTopic.GetValueOrDefault(call.Topic) + 1;
     }
 
     private void SendWaiting()
@@ -131,6 +147,7 @@ internal sealed class MessageWindow(int maxBytes, int max)
         while (_waiting.TryPeek(out var next) && (_open.Count == 0 || (_open.Count < max && _bytes + next.Bytes <= maxBytes)))
         {
             _waiting.Dequeue();
+            if (--_waitingByTopic[next.Topic] == 0) _waitingByTopic.Remove(next.Topic);
             if (next.IsCompleted) continue; // its caller gave up
             _open.Add(next);
             _bytes += next.Bytes;

@@ -80,8 +80,14 @@ internal sealed class Messaging
 {
     private long _number;
 
-    /// <summary>Gets the window for messages and replies, which the member acknowledges promptly.</summary>
-    public MessageWindow Messages { get; } = new(MessageLimits.AheadBytes, int.MaxValue);
+    /// <summary>Gets the window for published messages and replies, which the member acknowledges promptly.</summary>
+    public MessageWindow Messages { get; } = new(MessageLimits.AheadBytes, MessageLimits.AheadMessages);
+
+    /// <summary>Gets the window for messages to one subscriber, which stay open for seconds if the subscriber's member stalls.</summary>
+    public MessageWindow Sends { get; } = new(MessageLimits.AheadBytes, MessageLimits.AheadMessages);
+
+    /// <summary>Returns the window in which messages to the topic wait, if any. Later ones must follow them to stay in order.</summary>
+    public MessageWindow? FindWaiting(string topic) => Sends.HasWaiting(topic) ? Sends : Messages.HasWaiting(topic) ? Messages : null;
 
     /// <summary>Gets the window for requests, which stay open until their replies arrive.</summary>
     public MessageWindow Requests { get; } = new(MessageLimits.OpenBytes, MessageLimits.OpenQueries);

@@ -97,6 +97,9 @@ internal static class MessageLimits
     /// <summary>The bytes that a client may have in flight before its next message waits. One message is always allowed.</summary>
     public const int AheadBytes = 64 * 1024;
 
+    /// <summary>The number of published messages, and of sent messages, that a client may have in flight.</summary>
+    public const int AheadMessages = 512;
+
     /// <summary>The corresponding limit for requests that await a reply.</summary>
     public const int OpenBytes = 1024 * 1024;
     public const int OpenQueries = 1024;

@@ -45,6 +45,41 @@ public class MessagesTests(OneMember member) : IClassFixture<OneMember>
     }
 
     [Fact]
+    public async Task A_burst_of_small_messages_is_accepted_and_stays_in_order()
+    {
+        const int Count = 20_000;
+        await using var client = member.Connect();
+        using var stop = new CancellationTokenSource(s_long);
+        var messages = await client.Messages.SubscribeAsync<int>("burst", stop.Token);
+        await Task.WhenAll(Enumerable.Range(1, Count).Select(i =>
+            i % 10 == 0 ? client.Messages.PublishAsync("burst", i) : client.Messages.SendAsync("burst", i)));
+        await foreach (var message in messages)
+        {
+            Assert.Equal(message.Position, message.Value);
+            if (message.Value == Count) break;
+        }
+    }
+
+    [Fact]
+    public async Task Canceled_requests_do_not_make_the_member_refuse_later_messages()
+    {
+        await using var client = member.Connect();
+        using var stop = new CancellationTokenSource(s_long);
+        var handlers = Task.WhenAll(Enumerable.Range(0, 30).Select(_ => client.Messages.AnswerAsync<byte[], int>(
+            "stuck", static (_, token) => new TaskCompletionSource<int>().Task.WaitAsync(token), stop.Token)));
+        for (int i = 0; i < 40; i++)
+        {
+            using var cancel = new CancellationTokenSource();
+            Task request = client.Messages.AskAsync<byte[], int>("stuck", new byte[250_000], null, s_long, cancel.Token);
+            await client.Messages.PublishAsync("other", i, stop.Token);
+            await cancel.CancelAsync();
+            await request.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        }
+        await stop.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => handlers);
+    }
+
+    [Fact]
     public async Task What_does_not_fit_is_refused_with_one_clear_line()
     {
         await using var one = member.Connect();
