@@ -16,15 +16,17 @@ internal sealed class ScaleCluster : IMemberWorld
     private readonly List<SimMember> _members = [];
     private readonly SortedDictionary<int, DigestChecker> _digests = [];
     private readonly MemberChecker _checker;
-    private readonly int _entryBytes;
+    private readonly int _entryBytes, _segmentBytes, _inputDelayMicros;
     private Prng _seeds;
     private int _lastNumber;
 
-    /// <param name="partitions">The highest number of partitions that the cluster will have.</param>
-    public ScaleCluster(ulong seed, int partitions, Trace trace, string protocol = "raft")
+    /// <summary>Sizes entries and segments for the highest numbers of members and partitions that the cluster will have.</summary>
+    public ScaleCluster(ulong seed, int members, int partitions, Trace trace, string protocol = "raft")
     {
         (_seeds, Protocol) = (new Prng(seed), protocol);
         _entryBytes = (64 + partitions / 8 * 4) * 1024;
+        _segmentBytes = (2 * members + 8) * _entryBytes;
+        _inputDelayMicros = 3 * members * members; // a turn for each packet would make large runs several times slower
         Fabric = new SimFabric(Schedule, seed, trace) { Protocol = protocol };
         _checker = new MemberChecker(trace, Digests);
     }
@@ -101,7 +103,7 @@ internal sealed class ScaleCluster : IMemberWorld
     }
 
     public IReadOnlyList<(ReplicaId Id, string Address)> ListedFor(SimMember member) =>
-        [.. _members.Take(Founders).Union([member]).Select(static m => (IdOf(m), m.PeerAddress))];
+        _members.ConvertAll(static m => (IdOf(m), m.PeerAddress));
 
     public DigestChecker DigestsOf(int partition)
     {
@@ -130,7 +132,8 @@ internal sealed class ScaleCluster : IMemberWorld
 
     private SimMember NewMember() => new(this, ++_lastNumber, NewClock(), new SimDisk(_seeds.Next()), _seeds.Next())
     {
-        EntryBytes = _entryBytes, SegmentBytes = 32 * _entryBytes, EndSlice = new Runtime.Sessions.SessionOptions().EndSlice,
+        EntryBytes = _entryBytes, SegmentBytes = _segmentBytes, EndSlice = new Runtime.Sessions.SessionOptions().EndSlice,
+        InputDelayMicros = _inputDelayMicros,
     };
 
     /// <summary>Repeats a request until a leader has committed its effect, because faults lose requests and answers.</summary>

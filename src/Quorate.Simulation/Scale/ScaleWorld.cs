@@ -24,7 +24,8 @@ internal sealed class ScaleWorld
         _random = new Prng(seed);
         (_members, _partitions) = (options.Members > 0 ? options.Members : DefaultMembers, options.Partitions);
         (_faultMicros, _protocol) = (options.FaultMicros, (int)(seed % (ulong)s_protocols.Length));
-        Cluster = new ScaleCluster(_random.Next(), _partitions, new Trace(options.Line) { Timeline = options.Timeline }, options.Protocol);
+        var trace = new Trace(options.Line) { Timeline = options.Timeline };
+        Cluster = new ScaleCluster(_random.Next(), _members, _partitions, trace, options.Protocol);
         Faults = new ScaleFaults(Cluster, _random.Next());
     }
 

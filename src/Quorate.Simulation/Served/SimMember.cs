@@ -43,7 +43,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
     {
         _world = world;
         _seed = new SimSeed(seed);
-        Network = world.Fabric.AddMachine(() => WakeAfter(3));
+        Network = world.Fabric.AddMachine(() => WakeAfter(InputDelayMicros));
     }
 
     /// <summary>Gets the limits of the rows of all its partitions.</summary>
@@ -69,6 +69,9 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
 
     /// <summary>Gets its <see cref="SessionOptions.EndSlice"/>.</summary>
     public int EndSlice { get; init; } = 2;
+
+    /// <summary>Gets the longest time between network input and the turn that reads it.</summary>
+    public long InputDelayMicros { get; init; } = 3;
 
     public SimNetwork Network { get; }
     public override bool Alive => _member is not null;
