@@ -81,6 +81,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
     private readonly bool[] _received = new bool[256]; // since its link came up
     private readonly bool[] _dropped = new bool[256]; // the newest facts did not fit into its link
     private readonly ulong[] _early = new ulong[256]; // the directory whose facts arrived before its link came up, or 0
+    private readonly bool[] _knowsFeatures = new bool[256]; // of the process that its link leads to
     private PeerFact _own = own;
 
     private enum Tag : byte
@@ -124,11 +125,11 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 
     /// <summary>Whether it announced this feature, and has not come back since as a release that announces nothing.</summary>
     public bool Has(ReplicaId peer, ulong feature) =>
-        _facts[peer.Value] is { } fact && (fact.Features & feature) != 0 && (_received[peer.Value] || !mesh.IsUp(peer));
+        _facts[peer.Value] is { } fact && (fact.Features & feature) != 0 && (_knowsFeatures[peer.Value] || !mesh.IsUp(peer));
 
     /// <summary>Determines whether a linked peer has announced its features without this one.</summary>
     public bool Lacks(ReplicaId peer, ulong feature) =>
-        _facts[peer.Value] is { } fact && (fact.Features & feature) == 0 && _received[peer.Value] && mesh.IsUp(peer);
+        _facts[peer.Value] is { } fact && (fact.Features & feature) == 0 && _knowsFeatures[peer.Value] && mesh.IsUp(peer);
 
     /// <summary>Determines whether a peer has announced its facts since its link came up.</summary>
     public bool HasAnnounced(ReplicaId peer) => _received[peer.Value];
@@ -172,12 +173,13 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
 
     /// <summary>
     /// Announces the facts over a new link. The peer's facts come over the connection that the peer dials, so they may have arrived
-    /// already. They remain valid if they came from the same directory and run.
+    /// already. Their features remain valid if they came from the same directory and run.
     /// </summary>
     public void OnLinkUp(ReplicaId peer, ulong directory, ulong run)
     {
         Changes++;
-        _received[peer.Value] = _early[peer.Value] == directory && Of(peer)?.Directory.Run == run;
+        _received[peer.Value] = false;
+        _knowsFeatures[peer.Value] = _early[peer.Value] == directory && Of(peer)?.Directory.Run == run;
         _early[peer.Value] = 0;
         Announce(peer);
     }
@@ -240,7 +242,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         fact = fact with { Closed = [.. closed], Unlisted = [.. unlisted] };
         if (_facts[from.Id.Value]?.Client != fact.Client) Changes++;
         _facts[from.Id.Value] = fact;
-        _received[from.Id.Value] = true;
+        _received[from.Id.Value] = _knowsFeatures[from.Id.Value] = true;
         _early[from.Id.Value] = mesh.IsUp(from.Id) ? 0 : from.Directory;
         return true;
     }
