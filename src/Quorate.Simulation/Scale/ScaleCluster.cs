@@ -26,7 +26,7 @@ internal sealed class ScaleCluster : IMemberWorld
         (_seeds, Protocol) = (new Prng(seed), protocol);
         _entryBytes = (64 + partitions / 8 * 4) * 1024;
         _segmentBytes = (2 * members + 8) * _entryBytes;
-        _inputDelayMicros = 3 * members * members; // a turn for each packet would make large runs several times slower
+        _inputDelayMicros = 3 * members * members; // like a busy real member, it reads several packets in one turn
         Fabric = new SimFabric(Schedule, seed, trace) { Protocol = protocol };
         _checker = new MemberChecker(trace, Digests);
     }
