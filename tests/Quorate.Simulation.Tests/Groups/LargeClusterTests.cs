@@ -21,6 +21,21 @@ public class LargeClusterTests
         }, "all clients have written", 500);
     }
 
+    [Fact, Trait("Tier", "Slow")]
+    public void A_member_of_the_largest_cluster_remembers_the_directories_of_all_peers()
+    {
+        var world = Grow(3, Limits.MaxMembers);
+        var last = world.Members[^1];
+        var client = Connect(world, 0, last);
+        client.ValueBytes = SimMember.MaxEntryBytes - 2048;
+        world.Until(() => client.Written > 0, "the last member writes");
+        client.AtOnce = 0;
+        world.Run(600_000);
+        last.Kill();
+        last.Start();
+        Assert.All(world.Members.SkipLast(1), m => Assert.NotNull(last.Store!.Identity.Seen.Of(m.Member.Options.Self)));
+    }
+
     [Fact]
     public void A_client_is_referred_to_the_learners_that_hold_its_partition()
     {

@@ -15,7 +15,7 @@ public class PartitionRecoveryTests
     [Theory, InlineData(212), InlineData(215)]
     public void A_configuration_that_was_only_proposed_does_not_prevent_the_recovery(ulong seed)
     {
-        var simulation = new PartitionRecoverySimulation("multi-paxos", seed);
+        var simulation = new PartitionRecoverySimulation("multi-paxos", seed) { ChecksRefusal = false };
         simulation.Run();
         Assert.True(simulation.HadPendingChange, $"seed {seed} no longer reaches this case: choose another one");
     }

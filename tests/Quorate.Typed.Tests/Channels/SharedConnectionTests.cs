@@ -92,9 +92,16 @@ public sealed class SharedConnectionTests
     public void Several_addresses_of_one_member_share_its_connection()
     {
         var stage = SharingClient.Start(3, new() { Partitions = 16, Replicas = 1 });
-        var client = new SharingClient(stage, 1, "m1:2181", "alias1:2181", "m2:2181", "alias2:2181", "m3:2181", "alias3:2181");
+        var client = new SharingClient(stage, 1, "alias1:2181", "other1:2181", "alias2:2181", "other2:2181", "alias3:2181", "other3:2181");
+        int dials = 0;
+        client.Resolve = address =>
+        {
+            if (address[0] == 'm') return null; // the reported addresses are unreachable, so the sessions search all others
+            dials++;
+            return "m" + address[5..];
+        };
         client.UseAll();
-        Assert.True(client.Dials > 1 + 3, "no second address of a member was dialed");
+        Assert.True(dials > 3, "no second address of a member was dialed");
         Assert.Equal((3, 0), (client.Door.Wires.Count, client.Disconnects));
     }
 

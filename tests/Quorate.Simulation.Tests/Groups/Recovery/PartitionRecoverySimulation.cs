@@ -40,11 +40,14 @@ internal sealed class PartitionRecoverySimulation
     /// <summary>Gets a value indicating whether the recovered copy held a proposal to take a lost member's vote away.</summary>
     public bool HadPendingChange { get; private set; }
 
+    /// <summary>Gets a value indicating whether an early recovery is tried. That restarts a survivor, so the leader steps down.</summary>
+    public bool ChecksRefusal { get; init; } = true;
+
     /// <exception cref="BreachException">A promise was broken.</exception>
     public void Run()
     {
         LoseQuorum();
-        CheckRefusal();
+        if (ChecksRefusal) CheckRefusal();
         bool areRemoved = _prng.Chance(0.3);
         foreach (var member in _lost)
         {
