@@ -80,10 +80,6 @@ internal static class GroupsCommand
         {
             string wanted = parsed.GetValue(name)!;
             if (parsed.GetValue(replicas) is < 1) throw new CommandException("--replicas: must be more than 0");
-            if (SettingValues.MatchChoice(parsed.GetValue(protocol)!, GroupCatalog.Protocols) == GroupRow.Gossip
-                && parsed.GetResult(storage) is { Implicit: false }
-                && SettingValues.MatchChoice(parsed.GetValue(storage)!, s_levels) != GroupRow.Memory)
-                throw new CommandException("--storage: a gossip group keeps its data only in memory: omit the option");
             var mode = Choose<QuorateReplication>(parsed, replication, GroupJson.NameOf);
             await CreateAsync(client, wanted, new()
             {

@@ -24,9 +24,9 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
         if (!Enum.IsDefined(options.PartitionBy)) throw new ArgumentException("PartitionBy must be Name or Key.", nameof(options));
         var labels = Labels.Parse(options.Labels, isChoice: true, out string reason)
             ?? throw new ArgumentException(reason, nameof(options));
-        if (options.Protocol == GroupRow.Gossip && UnusedByGossip(options) is { } unused)
+        if (options.Protocol == GroupRow.Gossip && !string.IsNullOrWhiteSpace(options.Labels))
             throw new InvalidOperationException(
-                $"Cannot create the gossip group \"{name}\" with {unused}: every member keeps all of its data in memory. Omit the option.");
+                $"Cannot create the gossip group \"{name}\" with labels: every member keeps all of its data. Omit the option.");
         long until = Deadline(cancellationToken);
         await WaitWhileAsync(name, static g => g.State == GroupState.Leaving, until, cancellationToken).ConfigureAwait(false);
         var call = _rows.Client.Calls.Begin(_rows);
@@ -45,12 +45,6 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
             throw new QuorateException($"The group \"{name}\" was deleted by another client while it was being created.");
         await Task.WhenAll(ConnectAll(created.Name, created.Partitions.Count, cancellationToken)).ConfigureAwait(false);
     }
-
-    private static string? UnusedByGossip(QuorateGroupOptions options) =>
-        !string.IsNullOrWhiteSpace(options.Labels) ? "labels"
-        : options.Replicas != 0 ? "a number of replicas"
-        : options.Partitions != GroupRow.DefaultPartitions && options.Partitions != 1 ? "a number of partitions"
-        : options.Storage == GroupRow.Mapped ? "mapped storage" : null;
 
     public override async Task<IReadOnlyList<QuorateGroupView>> ListAsync(CancellationToken cancellationToken = default) =>
         [.. (await ReadAsync("", cancellationToken).ConfigureAwait(false)).Select(View)];

@@ -22,18 +22,17 @@ public sealed class GossipClientTests
     }
 
     [Fact]
-    public async Task Options_that_a_gossip_group_would_ignore_are_refused()
+    public async Task A_gossip_group_refuses_labels_and_ignores_the_options_of_partitions()
     {
         await using var cluster = await QuorateInMemoryCluster.StartAsync();
         await using var client = cluster.Connect(10);
-        QuorateGroupOptions[] all =
-            [new() { Labels = "zone=a" }, new() { Replicas = 2 }, new() { Partitions = 5 }, new() { Storage = "mapped" }];
-        foreach (var options in all)
-        {
-            options.Protocol = "gossip";
-            var refused = await Assert.ThrowsAsync<InvalidOperationException>(() => client.Groups.CreateAsync("presence", options));
-            Assert.Contains("Omit the option", refused.Message, StringComparison.Ordinal);
-        }
+        var options = new QuorateGroupOptions { Protocol = "gossip", Labels = "zone=a", Replicas = 2, Partitions = 5 };
+        var refused = await Assert.ThrowsAsync<InvalidOperationException>(() => client.Groups.CreateAsync("presence", options));
+        Assert.Contains("with labels", refused.Message, StringComparison.Ordinal);
+
+        options.Labels = "";
+        await client.Groups.CreateAsync("presence", options);
+        Assert.Contains(await client.Groups.ListAsync(), static group => group.Name == "presence");
     }
 
     [Fact]
