@@ -47,7 +47,7 @@ enum Mutant
     OlderCopyBelieved, CopiesKnownByRunsAlone, BeganUnasked, PartitionsBeginUnasked, LearnerTrustsOlderCopy, LearnerIsNoWitness,
     OnlyRootQuorumAsked,
 
-    // Large clusters (sessions.md §4.3, partitions.md §3.3)
+    // Large clusters (sessions.md §4.3, partitions.md §3.4)
     WindowIgnoresMembers, ReferralOmitted,
 
     // sessions.md

@@ -3,7 +3,7 @@ using System.Text;
 namespace Quorate.Client.Core;
 
 /// <summary>
-/// Chooses the replica that a partition's session dials next, so that it need not search all members (partitions.md §3.3). Attempts form
+/// Chooses the replica that a partition's session dials next, so that it need not search all members (partitions.md §3.4). Attempts form
 /// rounds, and a round tries each replica at most once.
 /// </summary>
 /// <param name="seed">Determines the ranking of members. All sessions of one client use the same seed.</param>

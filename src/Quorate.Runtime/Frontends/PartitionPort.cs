@@ -53,7 +53,7 @@ internal sealed class PartitionPort(Member member) : IFrontend
 
         public void OnClosed(Connection connection, string reason) { }
 
-        /// <summary>Returns the addresses of the other members that hold a partition, by the catalog (partitions.md §3.3).</summary>
+        /// <summary>Returns the addresses of the other members that hold a partition, by the catalog (partitions.md §3.4).</summary>
         private string ReplicasOf(int number, bool secure)
         {
             var row = member.Groups?.Catalog.Groups.SelectMany(static g => g.Partitions).FirstOrDefault(p => p.Number == number);

@@ -2,7 +2,7 @@ using Quorate.Client.Core;
 
 namespace Quorate.Simulation.Tests.Groups;
 
-/// <summary>Tests the order in which a session tries the replicas of its partition (partitions.md §3.3).</summary>
+/// <summary>Tests the order in which a session tries the replicas of its partition (partitions.md §3.4).</summary>
 public class ReplicaRouteTests
 {
     [Fact]
