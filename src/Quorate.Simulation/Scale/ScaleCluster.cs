@@ -20,12 +20,12 @@ internal sealed class ScaleCluster : IMemberWorld
     private Prng _seeds;
     private int _lastNumber;
 
-    /// <summary>Sizes entries and segments for the highest numbers of members and partitions that the cluster will have.</summary>
+    /// <summary>Creates a cluster that is sized for the highest numbers of members and partitions that it will have.</summary>
     public ScaleCluster(ulong seed, int members, int partitions, Trace trace, string protocol = "raft")
     {
         (_seeds, Protocol) = (new Prng(seed), protocol);
         _entryBytes = (64 + partitions / 8 * 4) * 1024;
-        _segmentBytes = (2 * members + 8) * _entryBytes;
+        _segmentBytes = Limits.SegmentBytes / Limits.StreamWindowBytes * _entryBytes; // so windows shrink as they do by default
         _inputDelayMicros = 3 * members * members; // like a busy real member, it reads several packets in one turn
         Fabric = new SimFabric(Schedule, seed, trace) { Protocol = protocol };
         _checker = new MemberChecker(trace, Digests);
