@@ -1,3 +1,5 @@
+using System.Numerics;
+
 namespace Quorate.Client.Core;
 
 /// <summary>Holds the addresses that a client tries in turn: those that it was given, followed by those that members reported.</summary>
@@ -16,13 +18,20 @@ internal sealed class ServerList(IReadOnlyList<string> given, int first)
     /// <summary>Gets or sets the address that was chosen last, or an empty string. Setting it does not change the next address.</summary>
     public string Current { get; set; } = "";
 
-    public string Next() => Current = All[_index = (_index + 1) % Count];
+    /// <summary>
+    /// Gets the distance between two attempts, with which a round visits every address once. It is 1 for up to ten addresses.
+    /// With more, it leads out of a failed zone, whether the members are numbered zone by zone or alternate between two or three zones.
+    /// </summary>
+    private int Stride =>
+        Enumerable.Range(1, Count / 2).LastOrDefault(stride => BigInteger.GreatestCommonDivisor(stride, 6 * Count).IsOne, 1);
+
+    public string Next() => Current = All[_index = (_index + Stride) % Count];
 
     /// <summary>Makes <paramref name="address"/> the next address, if the list contains it.</summary>
     public void ContinueAt(string address)
     {
         for (int i = 0; i < Count; i++)
-            if (All[i] == address) _index = i + Count - 1;
+            if (All[i] == address) _index = i + Count - Stride;
     }
 
     /// <summary>
