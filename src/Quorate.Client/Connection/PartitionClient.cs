@@ -139,6 +139,7 @@ internal sealed class PartitionClient
     public Exception TimedOut(string subject, TimeSpan timeout)
     {
         var core = Serving.Core;
+        if (Serving is { IsByKey: true } at) subject += $" in partition {at.Partition} of the group \"{Group.Name}\"";
         return _client.HasEnded ? _client.Closed() : core.LoginError is { Length: > 0 } denied ? _client.NotAllowed(denied)
             : _client.NoAnswer(subject, timeout, core.LastError);
     }

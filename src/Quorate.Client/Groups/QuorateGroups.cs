@@ -17,7 +17,10 @@ public abstract class QuorateGroups
         CreateAsync(name, new QuorateGroupOptions(), cancellationToken);
 
     /// <summary>Creates a group, and waits until the group is ready.</summary>
-    /// <remarks>If a group with this name is being deleted, the call first waits until the name is free.</remarks>
+    /// <remarks>
+    /// If a group with this name is being deleted, the call first waits until the name is free. That usually takes longer than the session
+    /// timeout, so pass a cancellation token.
+    /// </remarks>
     /// <param name="name">The name of the group.</param>
     /// <param name="options">The group's partitions, replicas, protocol and storage.</param>
     /// <param name="cancellationToken">A token that stops the wait. The cluster continues to create the group unless you delete it.</param>
