@@ -205,7 +205,7 @@ internal sealed class GroupPlanner(
         GroupState.Wanted => Offer(now, group),
         GroupState.Offered => IsStuck(now, group.Name, group, group.Partitions) && Offer(now, group),
         GroupState.Listed => group.Partitions.Any(p => Renew(now, group, p)),
-        GroupState.Leaving => HasEnded(group) ? LastsFor(now, group, "left", HoldAfterDeletion) && Forget(group)
+        GroupState.Leaving => HasEnded(group) ? HasWaitedAfterDeletion(now, group) && Forget(group)
             : group.Partitions.Any(p => ReportForRemoved(group, p)) || (group.IsForced && Abandon(now, group)),
         _ => false,
     };
@@ -274,7 +274,9 @@ internal sealed class GroupPlanner(
     private long LongestHold => member.Options.Sessions.MaxTimeoutMillis * Instant.MicrosPerMilli
         + 2 * member.Options.Sessions.ServeWithoutLeaderMicros;
 
-    private bool LastsFor(Instant now, GroupRow group, string state, long micros) => LastsFor(now, group.Name, state, micros);
+    /// <summary>The wait belongs to the partition numbers, which are never reused. An earlier group may have had the same name.</summary>
+    private bool HasWaitedAfterDeletion(Instant now, GroupRow group) => LastsFor(
+        now, group.Name, $"left {group.Epoch} {string.Join(' ', group.Partitions.Select(static p => p.Number))}", HoldAfterDeletion);
 
     private bool LastsFor(Instant now, string what, string state, long micros)
     {

@@ -1,5 +1,6 @@
 using Quorate.Simulation.Groups;
 using Quorate.Simulation.Served;
+using Quorate.Wire;
 
 namespace Quorate.Simulation.Tests.Groups;
 
@@ -90,5 +91,21 @@ public class HoldTests
         long from = world.Schedule.NowMicros;
         world.Until(() => world.Group is null, "its name is free");
         Assert.True(world.Schedule.NowMicros - from >= SimMember.LongestTimeoutMillis * Instant.MicrosPerMilli);
+    }
+
+    [Fact]
+    public void Every_deletion_of_a_name_waits_for_its_own_clients()
+    {
+        var world = new NeighborWorld(1);
+        world.Start();
+        for (int round = 0; round < 4; round++)
+        {
+            world.Operator.Create("shop", "raft", 1);
+            world.Until(() => world.Group is { State: GroupState.Listed }, "the group is listed");
+            long from = world.Schedule.NowMicros;
+            world.Operator.Delete("shop");
+            world.Until(() => world.Group is null, "its name is free");
+            Assert.InRange(world.Schedule.NowMicros - from, SimMember.LongestTimeoutMillis * Instant.MicrosPerMilli, long.MaxValue);
+        }
     }
 }
