@@ -129,6 +129,20 @@ public sealed class TwoPhaseCommitTests : IDisposable
         Assert.StartsWith("PrepareTimeout", wrong.Message, StringComparison.Ordinal);
     }
 
+    [Theory, InlineData(1023, 3600, false), InlineData(1024, 1, true)]
+    public async Task A_commit_beyond_the_limit_waits_for_an_earlier_one(int hanging, int timeoutSeconds, bool waits)
+    {
+        var (one, two) = (new Shelf(), new Shelf { Hangs = true });
+        await using var commit = StartWith(TimeSpan.FromSeconds(timeoutSeconds), [one, two]);
+        var earlier = Enumerable.Range(0, hanging).Select(_ => commit.CommitAsync(commit.Begin(), [2])).ToList();
+        string transaction = commit.Begin();
+        one.Put(transaction);
+
+        await commit.CommitAsync(transaction, [1]).WaitAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(waits, earlier.Exists(static call => call.IsCompleted));
+    }
+
     [Fact]
     public async Task The_most_resources_commit_across_restarts_and_one_more_is_refused()
     {

@@ -11,6 +11,10 @@ namespace Quorate.Commit;
 /// </summary>
 internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
 {
+    /// <summary>The number of commits that run at once. Others wait, so that a burst does not use up their time to prepare.</summary>
+    private const int MaxVoting = 1024;
+
+    private readonly Queue<(CommitRequest Request, Action<AnswerKind, string?> Answer)> _queuedCommits = new();
     /// <summary>Identifies this kind of process in the handshake, so that it and cluster members reject each other.</summary>
     private const ulong Cluster = 0x32_50_43_31; // "2PC1"
 
@@ -92,7 +96,7 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
         }
         while (_participants.Exists(static p => p.HasNewDurableWrites));
         _mesh.Poll(now);
-        long wake = Math.Min(_store.NextWake, _mesh.NextWake);
+        long wake = CanBeginCommit ? 0 : Math.Min(_store.NextWake, _mesh.NextWake);
         foreach (var participant in _participants) wake = Math.Min(wake, participant.NextWake);
         return wake;
     }
@@ -101,8 +105,7 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
     public void Commit(CommitRequest request, Action<AnswerKind, string?> answer)
     {
         if (IsClosing) return;
-        _pendingCommits.Add(++_proposals, answer);
-        FindParticipant(Self)!.Propose(Now, _proposals, request);
+        _queuedCommits.Enqueue((request, answer));
     }
 
     public void Answer(long proposal, AnswerKind answer, string? reason)
@@ -178,8 +181,16 @@ internal sealed class CommitTurn : IPollable, IMeshHandler, IDisposable
 
     private CommitParticipant? FindParticipant(ReplicaId number) => _participants.Find(p => p.Number == number);
 
+    private bool CanBeginCommit => _queuedCommits.Count > 0 && _pendingCommits.Count < MaxVoting;
+
     private void PollParticipants()
     {
+        while (CanBeginCommit)
+        {
+            var (request, answer) = _queuedCommits.Dequeue();
+            _pendingCommits.Add(++_proposals, answer);
+            FindParticipant(Self)!.Propose(Now, _proposals, request);
+        }
         foreach (var participant in _participants) participant.Poll(Now);
         while (_messages.TryDequeue(out var message))
         {
