@@ -27,6 +27,12 @@ internal enum MessageFrame : byte
 
     /// <summary>To all listeners, by broadcast trees (src/Quorate.Protocols/Broadcast).</summary>
     Tree = 5,
+
+    /// <summary>
+    /// Names a published message of the sender that must be delivered before the next <see cref="One"/>: UInt64 incarnation; Int64 number.
+    /// Older releases ignore it.
+    /// </summary>
+    After = 6,
 }
 
 /// <summary>

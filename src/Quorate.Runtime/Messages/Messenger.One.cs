@@ -18,12 +18,13 @@ internal sealed partial class Messenger
     private readonly SortedDictionary<ulong, PendingReply> _pendingReplies = [];
     private readonly SortedSet<(long Until, ulong Number)> _deadlines = [];
     private readonly Queue<Report> _reports = new();
+    private readonly SendOrder _order = new();
     private ulong _number;
 
     /// <summary>Gets the number of local clients' requests that wait for their outcome.</summary>
     public int OpenCount => _unicasts.Count;
 
-    private long NextExpiry => _deadlines.Count > 0 ? _deadlines.Min.Until : Instant.Never;
+    private long NextExpiry => Math.Min(_order.NextWake, _deadlines.Count > 0 ? _deadlines.Min.Until : Instant.Never);
 
     /// <summary>Sends a message to one listener, and reports the outcome to the client.</summary>
     /// <param name="key">The topic. A listener in the role of answerer must reply.</param>
@@ -70,6 +71,7 @@ internal sealed partial class Messenger
             MessageFrame.One => ReceiveOne(from, ref r),
             MessageFrame.End => ReceiveEnd(ref r),
             MessageFrame.Tree => ReceiveTree(from, ref r),
+            MessageFrame.After => _order.Receive(from, ref r),
             _ => true, // of a later release
         };
     }
@@ -94,7 +96,7 @@ internal sealed partial class Messenger
         bool isSame = request.To > byte.MaxValue && request.At == before; // this client was not there
         if (request.At.IsNone || isSame || request.Tries++ == MaxTries) End(request, MessageOutcome.Nobody, default);
         else if (request.At == _self)
-            TakeOne(_self, request.Number, request.To, request.Key, request.Until, _now.WallMillis, request.Value);
+            TakeOne(new DirectMessage(_self, request.Number, request.To, request.Key, request.Until, _now.WallMillis, request.Value));
         else if (!TryWrite(request)) End(request, MessageOutcome.Crowded, default);
     }
 
@@ -109,6 +111,7 @@ internal sealed partial class Messenger
 
     private bool TryWrite(UnicastRequest request)
     {
+        SendOrder.Announce(_routes, request.At, _topics.Find(request.Key), _now);
         if (_routes.Begin(request.At) is not { } w) return false;
         w.Byte((byte)MessageFrame.One);
         w.UInt64(request.Number);
@@ -129,13 +132,15 @@ internal sealed partial class Messenger
         var key = new TopicKey((TopicRole)r.Byte(), r.Text());
         long time = r.Int64();
         if (r.Failed) return false;
-        TakeOne(from, number, to, key, until, time, r.Bytes(r.Remaining).ToArray());
+        var message = new DirectMessage(from, number, to, key, until, time, r.Bytes(r.Remaining).ToArray());
+        if (!_order.TryHold(message, _now)) TakeOne(message);
         return true;
     }
 
     /// <summary>Delivers a message to a local listener.</summary>
-    private void TakeOne(ReplicaId from, ulong number, ulong to, in TopicKey key, long until, long time, byte[] value)
+    private void TakeOne(in DirectMessage message)
     {
+        var (from, number, to, key, until, time, value) = message;
         if (_topics.Find(key)?.NextLocal(to) is not { } listener)
         {
             SendResult(from, number, MessageOutcome.Nobody, default);
@@ -233,22 +238,6 @@ internal sealed partial class Messenger
             _deadlines.Remove((reply.Until, ticket));
             reply.By.Tickets.Remove(ticket);
         }
-    }
-
-    /// <summary>A message to one listener whose outcome is not known yet.</summary>
-    private sealed class UnicastRequest(MessageClient client, long query, TopicKey key, ulong to, byte[] value, long until)
-    {
-        public MessageClient Client => client;
-        public long Query => query;
-        public TopicKey Key => key;
-        public ulong To => to;
-        public byte[] Value => value;
-        public long Until => until;
-        public ulong Number { get; set; }
-
-        /// <summary>Gets or sets the member that it was sent to.</summary>
-        public ReplicaId At { get; set; }
-        public int Tries { get; set; }
     }
 
     /// <summary>A request that was delivered to a local listener.</summary>

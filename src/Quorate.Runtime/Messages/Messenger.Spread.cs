@@ -43,6 +43,7 @@ internal sealed partial class Messenger
             if (!TrySendTreeMessage(to)) _tree.Unsent(_now, to, message, _treeOutbox);
         }
         foreach (var delivery in _treeOutbox.Deliveries) Deliver(delivery);
+        while (_order.TryRelease(_now, out var direct)) TakeOne(direct);
         _treeOutbox.Clear();
         if (_encoded.Capacity > 64 * 1024) _encoded.Release();
     }
@@ -57,6 +58,8 @@ internal sealed partial class Messenger
 
     private void Deliver(in TreeDelivery delivery)
     {
+        while (_order.TryRelease(_now, out var earlier)) TakeOne(earlier);
+        _order.OnDelivered(delivery.Source, delivery.Incarnation, delivery.Number);
         if (!BroadcastMessage.TryRead(delivery.Payload.Span, out var message)) return;
         if (_topics.Find(new TopicKey(TopicRole.Subscriber, message.Topic)) is not { } topic) return;
         long missed = message.Number == 0 ? 0 : topic.MissedBefore(delivery.Source, delivery.Incarnation, message.Number);

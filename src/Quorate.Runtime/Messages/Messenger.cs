@@ -90,8 +90,8 @@ internal sealed partial class Messenger
         }
         ExpireRequests();
         AnnounceTopics();
-        SendReports();
         PollTree();
+        SendReports();
         if (_checks) _tree.CheckInvariants();
         for (int i = 0; i < _toFlush.Count; i++) Flush(_toFlush[i]); // flushing one listener may add others
         _toFlush.Clear();
@@ -154,6 +154,7 @@ internal sealed partial class Messenger
         Release(message.Client, message.Value.Length);
         var topic = _topics.Find(new TopicKey(TopicRole.Subscriber, message.Topic));
         var name = IsWantedElsewhere(topic) ? Broadcast(topic, message.Message, message.Start) : default;
+        if (name != default) topic?.LastBroadcast = (name, _now.Micros);
         if (topic is not null) Deliver(topic, new QueuedMessage(message.Value, _now.WallMillis, Name: name));
         message.Client.Answer(message.Query);
     }

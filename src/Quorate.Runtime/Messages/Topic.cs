@@ -30,6 +30,9 @@ internal sealed class Topic(TopicKey key)
 
     public long BroadcastCount { get; set; }
 
+    /// <summary>Gets or sets the message that this member last sent to all members, and when it did so.</summary>
+    public (MessageId Id, long Micros)? LastBroadcast { get; set; }
+
     /// <summary>Records a message from a member, and returns how many of its earlier messages were lost.</summary>
     public long MissedBefore(ReplicaId source, ulong life, long number)
     {

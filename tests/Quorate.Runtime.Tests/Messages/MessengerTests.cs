@@ -26,6 +26,34 @@ public class MessengerTests
         Assert.Equal(one.Heard, two.Heard);
     }
 
+    [Theory, InlineData(1), InlineData(2), InlineData(3)]
+    public void Published_and_sent_messages_of_one_client_stay_in_order(int member)
+    {
+        var all = new Messengers(3);
+        Talker speaker = new(all, 1), listener = new(all, member);
+        Assert.True(listener.Listen("news"));
+        long[] calls = [.. Enumerable.Range(0, 6).Select(i => i % 3 == 0 ? speaker.Publish("news", $"{i}") : speaker.Send("news", $"{i}"))];
+        all.Run();
+        listener.Take("news");
+        Assert.Equal(["0", "1", "2", "3", "4", "5"], listener.Heard);
+        Assert.Equal(MessageOutcome.Taken, speaker.EndOf(calls[^1])!.Value.End);
+    }
+
+    [Theory]
+    [InlineData(SendOrder.MaxWaitMicros - 1, 0, false), InlineData(SendOrder.MaxWaitMicros, 0, true), InlineData(0, 1, true)]
+    public void A_sent_message_waits_for_a_lost_one_within_limits(long micros, int excessBytes, bool isReleased)
+    {
+        var order = new SendOrder();
+        var empty = new DirectMessage(new ReplicaId(1), 1, 0, new TopicKey(TopicRole.Subscriber, "news"), 0, 0, []);
+        var after = new ByteReader([.. BitConverter.GetBytes(1UL), .. BitConverter.GetBytes(1L)]);
+        Assert.True(order.Receive(empty.From, ref after));
+
+        Assert.True(order.TryHold(empty with { Value = new byte[SendOrder.MaxBytes - empty.Bytes + excessBytes] }, default));
+
+        Assert.Equal(SendOrder.MaxWaitMicros, order.NextWake);
+        Assert.Equal(isReleased, order.TryRelease(new Instant(micros, 0), out _));
+    }
+
     [Fact]
     public void Messages_to_one_go_round_and_find_a_client_by_its_name()
     {
