@@ -30,8 +30,12 @@ internal sealed class CustomPrimitives(IReadOnlyDictionary<string, CustomFunctio
             throw new FunctionException(
                 $"no primitive \"{kind}\" is registered at the leader: add it at every member, by services.AddQuoratePrimitive");
         }
+
+        // A small request can write megabytes, so the requests that were admitted together with this one may have filled the memory.
+        if (growth is null && rows.Level >= RulesLevel.V6 && rows.RefuseForMemory() is { } full) (growth, refusal) = (new(), full);
         byte[] response = Run(kind, function, request, rows, growth);
         rows.Spend(0); // the function may have caught the exception for exceeding its budget
+        growth?.AddResponse(response.Length);
         if (growth is not null && (growth.NetBytes > 0 || (isDiskFull && growth.WrittenBytes + response.Length > CustomLog.FullDiskBytes)))
         {
             rows.RollbackKeepingLevel();

@@ -43,6 +43,9 @@ internal sealed partial class RowStore
 
     public Groups.GroupChecks GroupChecks { get; } = new();
 
+    /// <inheritdoc cref="Rows.MemoryRefusal"/>
+    public Func<long, string?>? MemoryRefusal { get => _view.MemoryRefusal; set => _view.MemoryRefusal = value; }
+
     /// <summary>
     /// Gets or sets the observer of row changes, including those of session ends. They arrive in log order, and in key order within a
     /// version.
@@ -119,8 +122,7 @@ internal sealed partial class RowStore
     public bool TryGetRow(PrimitiveKind kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key, out Row row)
     {
         row = default;
-        if (!RowKeys.IsName(name)) return false;
-        return RowsOf(kind, name).TryGet(key, out row);
+        return RowKeys.IsName(name) && RowsOf(kind, name).TryGet(key, out row);
     }
 
     /// <summary>Returns a number that changes with the holders of a row lock, or 0 if there is no lock. Waiters poll it.</summary>

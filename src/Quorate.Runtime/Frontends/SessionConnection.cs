@@ -125,8 +125,9 @@ internal interface ISessions
     bool HasMemory => true;
 
     /// <summary>Checks the memory of all replicas for a new write, before it gets a number (sessions.md §4.5).</summary>
+    /// <param name="pendingBytes">The data that this leader has prepared and not applied yet, if it should count too.</param>
     /// <returns>The error message, or <see langword="null"/> if the write is accepted.</returns>
-    string? RefuseForMemory(Wire.CapacityNeed need) => null;
+    string? RefuseForMemory(Wire.CapacityNeed need, long pendingBytes = 0) => null;
 
     /// <summary>Gets a value indicating whether every reachable replica has memory left in its reserve.</summary>
     bool HasReserve => true;

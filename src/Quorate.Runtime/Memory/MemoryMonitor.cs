@@ -47,9 +47,9 @@ internal sealed class MemoryMonitor(Member member)
 
     /// <summary>Decides whether the replicas have memory for a new write, and counts a refusal.</summary>
     /// <returns>The error message, or <see langword="null"/> if the write is accepted.</returns>
-    public string? Refuse(CapacityNeed need, ClusterConfiguration replicas)
+    public string? Refuse(CapacityNeed need, ClusterConfiguration replicas, long pendingBytes = 0)
     {
-        var full = FullReplica(need, replicas);
+        var full = pendingBytes > 0 && Used + pendingBytes > Limits.Data ? member.Options.Self : FullReplica(need, replicas);
         if (full.IsNone) return null;
         Refused++;
         return need == CapacityNeed.Data

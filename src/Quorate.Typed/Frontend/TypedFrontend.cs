@@ -32,6 +32,7 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         space.Fences.AnnouncedLevel = () => cluster.Rules.Level;
         space.GroupChecks.Validate = cluster.ValidateGroupCommand;
         space.GroupChecks.WithHealth = cluster.ListWithHealth;
+        space.MemoryRefusal = pendingBytes => sessions.RefuseForMemory(Wire.CapacityNeed.Data, pendingBytes);
     }
 
     public int ConnectionCount => _clients.Count;

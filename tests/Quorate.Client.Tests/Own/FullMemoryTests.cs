@@ -30,6 +30,24 @@ public sealed class FullMemoryTests
         Assert.Equal(0, await row.AskAsync<int, int>(0));
     }
 
+    [Fact]
+    public async Task Small_requests_that_were_admitted_together_stop_adding_data_when_the_budget_is_used()
+    {
+        await using var services = new ServiceCollection().AddLogging()
+            .AddQuorate(o => (o.Storage, o.ZooKeeper, o.MemoryBudget) = ("memory", "127.0.0.1:0", 16 << 20))
+            .AddQuoratePrimitive("resize", new Resize()).BuildServiceProvider();
+        var member = services.GetRequiredService<QuorateMember>();
+        member.Start();
+        await member.Serving;
+        await using var client = QuorateClient.Create(member.ZooKeeper);
+
+        var failures = await Task.WhenAll(Enumerable.Range(0, 400).Select(i =>
+            Record.ExceptionAsync(() => client.GetCustom("resize", $"row{i}").AskAsync<int, int>(1_000_000))));
+
+        Assert.InRange(failures.Count(static failure => failure is null), 1, 20);
+        Assert.Contains(failures, static failure => failure is QuorateUnavailableException);
+    }
+
     /// <summary>Sets the size of its row, and returns the previous size.</summary>
     private sealed class Resize : CustomPrimitive<int, int>
     {
