@@ -11,15 +11,18 @@ namespace Quorate.Custom;
 [Experimental("QUORATE001")]
 internal sealed class CustomRowsAdapter(Rows rows) : CustomRows
 {
+    /// <summary>The bytes of a value that cost as much to read as one more row.</summary>
+    private const int BytesPerRow = 1024;
+
     private readonly Lock _gate = new();
-    private bool _isClosed;
+    private volatile bool _isClosed;
 
     public override DateTimeOffset Now { get; } = DateTimeOffset.FromUnixTimeMilliseconds(rows.TimeMillis);
 
     public override T? Get<T>(string key) where T : default
     {
         byte[]? value;
-        lock (_gate) value = RowsOrThrow().TryGet(Encoding.UTF8.GetBytes(key), out var row) ? row.Value.ToArray() : null;
+        lock (_gate) value = RowsOrThrow().TryGet(Encoding.UTF8.GetBytes(key), out var row) ? Copy(row.Value) : null;
         return value is null ? default : CustomValues.Read<T>(value);
     }
 
@@ -48,7 +51,15 @@ internal sealed class CustomRowsAdapter(Rows rows) : CustomRows
     /// <summary>Waits for a current row access to finish and blocks all later ones.</summary>
     public void End()
     {
-        lock (_gate) _isClosed = true;
+        _isClosed = true; // first, because a function that reads in a loop could otherwise keep the lock from this thread
+        _gate.EnterScope().Dispose();
+    }
+
+    /// <summary>Charges and copies a value. Unlimited copies would cause garbage collections that also pause the event loop.</summary>
+    private byte[] Copy(ReadOnlySpan<byte> value)
+    {
+        rows.Spend(value.Length / BytesPerRow);
+        return value.ToArray();
     }
 
     private (byte[] Key, byte[] Value)? Next(byte[] prefix, byte[]? last)
@@ -57,7 +68,7 @@ internal sealed class CustomRowsAdapter(Rows rows) : CustomRows
         {
             var reached = RowsOrThrow();
             bool found = last is null ? reached.TryGetFrom(prefix, out var row) : reached.TryGetAfter(last, out row);
-            return found && row.Key.StartsWith(prefix) ? (row.Key.ToArray(), row.Value.ToArray()) : null;
+            return found && row.Key.StartsWith(prefix) ? (row.Key.ToArray(), Copy(row.Value)) : null;
         }
     }
 
