@@ -92,10 +92,9 @@ internal sealed partial class ScaleBench(ScaleOptions options, Action<string, Be
     {
         await using var members = StartFew();
         await using var few = await ScaleMap.CreateAsync(members, options.Partitions, cancelled);
-        await WarmAsync(few, many);
         foreach (var (prefix, callers) in s_loads)
         {
-            var rounds = await AlternateAsync(few, many, map => map.LoadAsync(options.Seconds, callers));
+            var rounds = await CompareWritesAsync(few, many, callers);
             Report(prefix + "cpu_ratio", $"CPU per write of the busiest member, {Many} members compared with {Few}, {callers} callers",
                 Median(rounds, static r => r.Other.Micros / r.Baseline.Micros), "x");
             Report(prefix + "cpu_us_3", $"    with {Few} members", Median(rounds, static r => r.Baseline.Micros), "us");
@@ -110,10 +109,9 @@ internal sealed partial class ScaleBench(ScaleOptions options, Action<string, Be
         await using var members = StartFew();
         await using var one = await ScaleMap.CreateAsync(members, 1, cancelled);
         await using var spread = await ScaleMap.CreateAsync(members, SetPartitions, cancelled);
-        await WarmAsync(one, spread);
         foreach (var (prefix, callers) in s_loads)
         {
-            var rounds = await AlternateAsync(one, spread, map => map.LoadAsync(options.Seconds, callers));
+            var rounds = await CompareWritesAsync(one, spread, callers);
             Report(prefix + "sets_ratio", $"sets into one map, {SetPartitions} partitions compared with 1, {callers} callers",
                 Median(rounds, static r => r.Other.PerSecond / r.Baseline.PerSecond), "x");
             Report(prefix + "sets_per_s_1", $"    with 1 partition", Median(rounds, static r => r.Baseline.PerSecond), "/s");
@@ -155,9 +153,11 @@ internal sealed partial class ScaleBench(ScaleOptions options, Action<string, Be
         Report("list_ms_16", $"    with {ListPartitions} partitions", 1e3 * Median(rounds, static r => r.Other), "ms");
     }
 
-    private async Task WarmAsync(params ScaleMap[] maps)
+    private async Task<List<(WriteCost Baseline, WriteCost Other)>> CompareWritesAsync(ScaleMap baseline, ScaleMap other, int callers)
     {
-        foreach (var map in maps) await map.LoadAsync(WarmTurns * options.Seconds, ScaleMap.Callers);
+        await baseline.LoadAsync(WarmTurns * options.Seconds, callers);
+        await other.LoadAsync(WarmTurns * options.Seconds, callers);
+        return await AlternateAsync(baseline, other, map => map.LoadAsync(options.Seconds, callers));
     }
 
     /// <summary>Measures both maps in each round. They take turns going first, so that a drift in speed affects them equally.</summary>
