@@ -5,6 +5,8 @@ internal sealed partial class PartitionStateMachine : IMeasuredState
 {
     public MemoryUse Memory => tree.Memory + Store.Memory;
 
+    public long ExpandedBytes => Store.LargeAnswers.Bytes;
+
     public bool Compact() => tree.Compact() || Store.Compact();
 
     public void TrimBuffers(int max) => Store.TrimBuffers(max);

@@ -26,7 +26,7 @@ public abstract class QuorateGroups
     /// <param name="cancellationToken">A token that stops the wait. The cluster continues to create the group unless you delete it.</param>
     /// <exception cref="InvalidOperationException">The cluster rejected the name or the options.</exception>
     /// <exception cref="QuorateUnavailableException">
-    /// The group was not ready within the session timeout. Pass a cancellation token to wait longer.
+    /// The group was not ready within the session timeout, but may still be created. Pass a cancellation token to wait longer.
     /// </exception>
     public virtual Task CreateAsync(string name, QuorateGroupOptions options, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();

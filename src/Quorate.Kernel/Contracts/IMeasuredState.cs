@@ -15,6 +15,9 @@ internal interface IMeasuredState
     /// <summary>Gets the present use without visiting rows.</summary>
     MemoryUse Memory { get; }
 
+    /// <summary>Gets the large results of small requests that a leader has prepared and not applied yet, in bytes.</summary>
+    long ExpandedBytes => 0;
+
     /// <summary>Runs one short step of compaction, which changes no content. Call it only while no span of the state is in use.</summary>
     /// <returns><see langword="false"/> if there was nothing to do.</returns>
     bool Compact();

@@ -20,8 +20,6 @@ internal sealed class PendingRows(RowTable applied)
     private (uint Piece, int Length)[] _aside = new (uint, int)[16];
     private int _touchedCount, _asideCount, _oldest, _newest;
 
-    public long LiveBytes => _rows.Memory.Live;
-
     /// <summary>
     /// The bookkeeping for a row: its last change, its neighbors in that order, and its 1-based index among the current request's changes.
     /// </summary>

@@ -177,12 +177,10 @@ internal sealed partial class RowStore
 
     private int FirstOf(long session)
     {
-        int owned = _rows.FirstOwned(session);
-        if (owned != 0) return owned;
+        if (_rows.FirstOwned(session) is not 0 and var owned) return owned;
         Span<byte> key = stackalloc byte[RowKeys.SessionBytes];
         RowKeys.WriteSession(key, session);
-        int kept = _rows.At(_rows.Seek(key));
-        return kept != 0 && _rows.Key(kept).StartsWith(key) ? kept : 0;
+        return _rows.At(_rows.Seek(key)) is not 0 and var kept && _rows.Key(kept).StartsWith(key) ? kept : 0;
     }
 
     /// <summary>Checks whether the answer of a command that changed nothing is kept. A client repeats a command that has none.</summary>

@@ -31,7 +31,8 @@ internal sealed partial class RowStore
     private readonly Dictionary<long, (long Number, long Sequence)> _numbers = []; // of the sessions that have commands under way
     private readonly Queue<(long Sequence, long Session)> _numbered = new();
     private readonly ByteWriter _answer = new(256), _dueTaken = new(64);
-    private readonly LargeAnswers _largeAnswers = new();
+
+    public LargeAnswers LargeAnswers { get; } = new();
 
     internal void Prepare(in PrepareContext context, ReadOnlySpan<byte> request, ByteWriter transaction)
     {
@@ -63,9 +64,11 @@ internal sealed partial class RowStore
 
     private void PrepareCommand(in PrepareContext context, in PrimitiveRequest command)
     {
-        Run(context, command);
+        bool mustWait = _view.HasLeader && LargeAnswers.MustWait(command, context.Session, _rows);
+        if (!mustWait) Run(context, command);
         // No transaction locks this row, so the client's member tells it at once to send the command again.
-        if (!_isPostponed && _view.HasLeader && _pending.RequestBytes == 0 && !_largeAnswers.TryAdd(context.Sequence, _answer.Length))
+        if (mustWait || (!_isPostponed && _view.HasLeader
+            && !LargeAnswers.TryAdd(context.Sequence, command, _pending.RequestBytes, _answer.Length)))
             Postpone([(byte)AnswerCode.Locked, .. RowKeys.WasUsed]);
         if (!_isPostponed) RecordNumber(context, command.Number);
     }
@@ -190,7 +193,7 @@ internal sealed partial class RowStore
     internal void ReleasePending(long sequence)
     {
         _pending.Release(sequence);
-        _largeAnswers.Release(sequence);
+        LargeAnswers.Release(sequence);
         ReleaseTime(sequence);
         while (_numbered.Count > 0 && _numbered.Peek().Sequence <= sequence)
         {
@@ -202,7 +205,7 @@ internal sealed partial class RowStore
     internal void ResetPending()
     {
         _pending.Clear();
-        _largeAnswers.Release(long.MaxValue);
+        LargeAnswers.Release(long.MaxValue);
         ResetTime();
         _numbers.Clear();
         _numbered.Clear();

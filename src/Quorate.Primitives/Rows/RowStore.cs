@@ -44,7 +44,7 @@ internal sealed partial class RowStore
     public Groups.GroupChecks GroupChecks { get; } = new();
 
     /// <inheritdoc cref="Rows.MemoryRefusal"/>
-    public Func<long, string?>? MemoryRefusal { get => _view.MemoryRefusal; set => _view.MemoryRefusal = value; }
+    public Func<string?>? MemoryRefusal { get => _view.MemoryRefusal; set => _view.MemoryRefusal = value; }
 
     /// <summary>
     /// Gets or sets the observer of row changes, including those of session ends. They arrive in log order, and in key order within a

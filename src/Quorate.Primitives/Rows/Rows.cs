@@ -38,11 +38,8 @@ internal sealed class Rows
     /// <summary>Gets or sets what measures <see cref="SetValue"/> and <see cref="Delete"/> while a function must not add data.</summary>
     internal RowGrowth? Growth { get; set; }
 
-    /// <summary>Gets or sets the check whether the members have memory for more data, given the bytes that are not applied yet.</summary>
-    internal Func<long, string?>? MemoryRefusal { get; set; }
-
-    /// <summary>Returns why more data is refused, or null. Members can disagree, so only a function of a leader may use it.</summary>
-    internal string? RefuseForMemory() => MemoryRefusal?.Invoke(_pending.LiveBytes);
+    /// <summary>Gets or sets the source of the reason why more data is refused. Members can disagree, so only a leader uses it.</summary>
+    internal Func<string?>? MemoryRefusal { get; set; }
 
     /// <summary>Gets the key families if these are the rows of a map or counter map in a client's request, and otherwise null.</summary>
     internal KeyFamilies? Families

@@ -125,9 +125,11 @@ internal interface ISessions
     bool HasMemory => true;
 
     /// <summary>Checks the memory of all replicas for a new write, before it gets a number (sessions.md §4.5).</summary>
-    /// <param name="pendingBytes">The data that this leader has prepared and not applied yet, if it should count too.</param>
     /// <returns>The error message, or <see langword="null"/> if the write is accepted.</returns>
-    string? RefuseForMemory(Wire.CapacityNeed need, long pendingBytes = 0) => null;
+    string? RefuseForMemory(Wire.CapacityNeed need) => null;
+
+    /// <summary>Gets the sum of <see cref="IMeasuredState.ExpandedBytes"/> over the other partitions that this member serves.</summary>
+    long ExpandedBytesElsewhere => 0;
 
     /// <summary>Gets a value indicating whether every reachable replica has memory left in its reserve.</summary>
     bool HasReserve => true;

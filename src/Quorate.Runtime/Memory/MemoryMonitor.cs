@@ -47,14 +47,23 @@ internal sealed class MemoryMonitor(Member member)
 
     /// <summary>Decides whether the replicas have memory for a new write, and counts a refusal.</summary>
     /// <returns>The error message, or <see langword="null"/> if the write is accepted.</returns>
-    public string? Refuse(CapacityNeed need, ClusterConfiguration replicas, long pendingBytes = 0)
+    public string? Refuse(CapacityNeed need, ClusterConfiguration replicas)
     {
-        var full = pendingBytes > 0 && Used + pendingBytes > Limits.Data ? member.Options.Self : FullReplica(need, replicas);
+        var full = FullReplica(need, replicas);
         if (full.IsNone) return null;
         Refused++;
         return need == CapacityNeed.Data
             ? $"the memory budget of member {full.Value} is used up, so writes that add data are refused: delete data or raise memoryBudget"
             : $"the memory budget of member {full.Value} and its reserve are used up: release locks, delete data or raise memoryBudget";
+    }
+
+    /// <inheritdoc cref="Frontends.ISessions.ExpandedBytesElsewhere"/>
+    public long ExpandedBytesExcept(SessionHost asking)
+    {
+        long bytes = Of(member.Sessions);
+        for (int i = 0; i < member.Groups?.All.Count; i++) bytes += Of(member.Groups.All[i].Sessions);
+        return bytes;
+        long Of(SessionHost host) => host != asking && host is { Serving: true, Machine: IMeasuredState state } ? state.ExpandedBytes : 0;
     }
 
     /// <summary>Finds a reachable replica that has no memory for such a write. Returns none if all have.</summary>

@@ -174,7 +174,8 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public int MaxRequestBytes => _context.Options.MaxEntryBytes - Command.HeaderBytes - StreamRequest.HeaderBytes - 1024;
     public bool HasMemory => Memory is not { IsAnyFull: true };
     public bool HasReserve => Memory is null || Memory.FullReplica(CapacityNeed.Reserve, Configuration).IsNone;
-    public string? RefuseForMemory(CapacityNeed need, long pendingBytes = 0) => Memory?.Refuse(need, Configuration, pendingBytes);
+    public string? RefuseForMemory(CapacityNeed need) => Memory?.Refuse(need, Configuration);
+    public long ExpandedBytesElsewhere => Memory?.ExpandedBytesExcept(this) ?? 0;
 
     public string? RefuseSession(SessionConnection connection, int timeoutMillis, bool isOperator)
     {

@@ -32,7 +32,8 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
         space.Fences.AnnouncedLevel = () => cluster.Rules.Level;
         space.GroupChecks.Validate = cluster.ValidateGroupCommand;
         space.GroupChecks.WithHealth = cluster.ListWithHealth;
-        space.MemoryRefusal = pendingBytes => sessions.RefuseForMemory(Wire.CapacityNeed.Data, pendingBytes);
+        space.MemoryRefusal = () => sessions.RefuseForMemory(Wire.CapacityNeed.Data);
+        space.LargeAnswers.BytesElsewhere = () => sessions.ExpandedBytesElsewhere;
     }
 
     public int ConnectionCount => _clients.Count;

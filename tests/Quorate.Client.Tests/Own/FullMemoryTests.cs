@@ -30,8 +30,8 @@ public sealed class FullMemoryTests
         Assert.Equal(0, await row.AskAsync<int, int>(0));
     }
 
-    [Fact]
-    public async Task Small_requests_that_were_admitted_together_stop_adding_data_when_the_budget_is_used()
+    [Theory, InlineData(1), InlineData(16)]
+    public async Task Small_requests_that_were_admitted_together_stop_adding_data_when_the_budget_is_used(int partitions)
     {
         await using var services = new ServiceCollection().AddLogging()
             .AddQuorate(o => (o.Storage, o.ZooKeeper, o.MemoryBudget) = ("memory", "127.0.0.1:0", 16 << 20))
@@ -40,11 +40,12 @@ public sealed class FullMemoryTests
         member.Start();
         await member.Serving;
         await using var client = QuorateClient.Create(member.ZooKeeper);
+        await client.Groups.CreateAsync("g", new QuorateGroupOptions { Partitions = partitions, Storage = "memory" });
 
         var failures = await Task.WhenAll(Enumerable.Range(0, 400).Select(i =>
-            Record.ExceptionAsync(() => client.GetCustom("resize", $"row{i}").AskAsync<int, int>(1_000_000))));
+            Record.ExceptionAsync(() => client.GetGroup("g").GetCustom("resize", $"row{i}").AskAsync<int, int>(1_000_000))));
 
-        Assert.InRange(failures.Count(static failure => failure is null), 1, 20);
+        Assert.InRange(failures.Count(static failure => failure is null), 1, 12);
         Assert.Contains(failures, static failure => failure is QuorateUnavailableException);
     }
 
