@@ -6,7 +6,7 @@ public sealed class RefusalTests(SharedCluster shared) : SharedClusterTest(share
     [Theory]
     [InlineData("--partitions 0", "must have 1 to 256 partitions")]
     [InlineData("--partitions 257", "must have 1 to 256 partitions")]
-    [InlineData("--partitions 61", "do not fit")]
+    [InlineData("--partitions 253", "do not fit")]
     [InlineData("--replicas 4", "4 replicas need 4 members, and the cluster has 3")]
     [InlineData("--replicas 9", "9 replicas need 9 members")]
     [InlineData("--replicas 10", "must have 1 to 9 replicas")]
