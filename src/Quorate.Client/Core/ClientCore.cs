@@ -142,7 +142,7 @@ internal sealed class ClientCore : IConnectionOwner, ISessionOwner
         int used = 0;
         while (connection == _channel.Connection)
         {
-            var frame = TypedFrames.Next(bytes[used..], out bool broken);
+            var frame = TypedFrames.Next(bytes[used..], out bool broken, TypedFrames.MaxWelcomeBytes);
             if (broken) _session.Disconnect(ClientLimits.NotQuorate);
             if (frame.IsEmpty) break;
             used += 4 + frame.Length;

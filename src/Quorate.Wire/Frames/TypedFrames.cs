@@ -27,6 +27,9 @@ internal static class TypedFrames
     /// <summary>The maximum size of a frame, excluding its length field.</summary>
     public const int MaxBytes = Limits.MaxEntryBytes;
 
+    /// <summary>The maximum size of a Welcome. Beside the other unconfirmed responses, it may hold one of the maximum size.</summary>
+    public const int MaxWelcomeBytes = 3 * MaxBytes;
+
     /// <summary>Starts a frame, and returns the offset to pass to <see cref="End"/>.</summary>
     public static int Begin(ByteWriter into, byte kind)
     {
@@ -42,11 +45,11 @@ internal static class TypedFrames
     /// Returns the next complete frame, including its kind, or an empty span if more bytes are needed. If <paramref name="broken"/> is set,
     /// the length is invalid and the connection must be closed.
     /// </summary>
-    public static ReadOnlySpan<byte> Next(ReadOnlySpan<byte> received, out bool broken)
+    public static ReadOnlySpan<byte> Next(ReadOnlySpan<byte> received, out bool broken, int maxBytes = MaxBytes)
     {
         var r = new ByteReader(received);
         int length = r.Int32();
-        broken = r.Ok && length is < 1 or > MaxBytes;
+        broken = r.Ok && (length < 1 || length > maxBytes);
         return broken || r.Failed || r.Remaining < length ? [] : r.Bytes(length);
     }
 }
