@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics.CodeAnalysis;
 using System.Security.Cryptography;
 using System.Text;
 using Quorate.Client.Core;
@@ -29,13 +28,10 @@ internal sealed partial class ConnectedClient
 
     public long TimeoutMicros => (long)_options.SessionTimeout.TotalMicroseconds;
 
-    [Experimental("QUORATE001")]
     public override QuorateGroups Groups => new ConnectedGroups(this);
 
-    [Experimental("QUORATE001")]
     public override QuorateMembers Members => new ConnectedMembers(this);
 
-    [Experimental("QUORATE001")]
     public override QuorateMessages Messages => new ConnectedMessages(this);
 
     public Messaging Messaging { get; } = new();
@@ -52,7 +48,6 @@ internal sealed partial class ConnectedClient
         return _groups.GetOrAdd(name, static (key, client) => new ConnectedGroup(client, key), this);
     }
 
-    [Experimental("QUORATE001")]
     public override QuorateGossip GetGossip(string name)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(name);

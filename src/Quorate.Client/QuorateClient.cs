@@ -90,7 +90,6 @@ public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposabl
     /// cluster.
     /// </summary>
     /// <param name="name">The name of a group that was created with <c>quorate groups create NAME --protocol gossip</c>.</param>
-    [Experimental("QUORATE001")]
     public virtual QuorateGossip GetGossip(string name) => throw new NotSupportedException();
 
     /// <summary>Determines whether a transaction committed. If the transaction is still in progress, this call aborts it.</summary>
@@ -108,15 +107,12 @@ public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposabl
         throw new NotSupportedException();
 
     /// <summary>Gets the API that creates, lists and deletes partition groups.</summary>
-    [Experimental("QUORATE001")]
     public virtual QuorateGroups Groups => throw new NotSupportedException();
 
     /// <summary>Gets the API that lists and watches the cluster's members and clients.</summary>
-    [Experimental("QUORATE001")]
     public virtual QuorateMembers Members => throw new NotSupportedException();
 
     /// <summary>Gets the API that sends messages to other clients without storing them.</summary>
-    [Experimental("QUORATE001")]
     public virtual QuorateMessages Messages => throw new NotSupportedException();
 
     /// <summary>
@@ -224,7 +220,6 @@ public abstract class QuorateGroup
     /// enqueue an item.
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="capacity"/> is not positive.</exception>
-    [Experimental("QUORATE001")]
     public virtual QuorateQueue<T> GetQueue<T>(string name, int capacity) => throw new NotSupportedException();
 
     /// <summary>Gets a barrier at which a number of participants wait for each other.</summary>
@@ -234,7 +229,6 @@ public abstract class QuorateGroup
     /// recently called <c>SignalAndWaitAsync</c>.
     /// </param>
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="participants"/> is not positive.</exception>
-    [Experimental("QUORATE001")]
     public virtual QuorateBarrier GetBarrier(string name, int participants) => throw new NotSupportedException();
 
     /// <summary>Gets a countdown that releases all waiting callers when its count reaches zero.</summary>
@@ -255,7 +249,6 @@ public abstract class QuorateGroup
 
     /// <summary>Gets an ordered topic, which delivers messages to all of its current subscribers in the same order.</summary>
     /// <param name="name">The name of the topic.</param>
-    [Experimental("QUORATE001")]
     public virtual QuorateTopic<T> GetTopic<T>(string name) => throw new NotSupportedException();
 
     /// <summary>Gets a topic with the specified delivery guarantees.</summary>
@@ -265,7 +258,6 @@ public abstract class QuorateGroup
     /// named <c>GROUP/NAME</c>.
     /// </param>
     /// <param name="kind">The delivery guarantees.</param>
-    [Experimental("QUORATE001")]
     public virtual QuorateTopic<T> GetTopic<T>(string name, TopicKind kind) => throw new NotSupportedException();
 
     /// <summary>Gets an append-only log of records.</summary>
@@ -279,7 +271,6 @@ public abstract class QuorateGroup
     /// <summary>Gets an instance of a custom primitive.</summary>
     /// <param name="kind">The name under which the members registered the primitive. It must not contain a slash.</param>
     /// <param name="name">The name of the instance.</param>
-    [Experimental("QUORATE001")]
     public virtual QuorateCustom GetCustom(string kind, string name) => throw new NotSupportedException();
 
     /// <summary>

@@ -48,7 +48,7 @@ internal sealed partial record Example(string Page, int Line, string Code)
             .Select(static other => SyntaxFactory.ParseCompilationUnit(other.Code))
             .Where(static other => !other.Members.Any(static member => member is GlobalStatementSyntax));
         var usings = SyntaxFactory.ParseCompilationUnit(string.Concat(namespaces.Select(static name => $"global using {name};")));
-        string[] allowed = ["QUORATE001", "CS1998"]; // the SDK's compiler no longer warns of an async lambda without await
+        string[] allowed = ["CS1998"]; // the SDK's compiler no longer warns of an async lambda without await
         var options = new CSharpCompilationOptions(OutputKind.ConsoleApplication, nullableContextOptions: NullableContextOptions.Enable)
             .WithSpecificDiagnosticOptions(allowed.ToDictionary(static id => id, static _ => ReportDiagnostic.Suppress));
         var trees = declarations.Append(usings).Append(code).Select(static unit => CSharpSyntaxTree.ParseText(unit.ToFullString()));

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Quorate.Wire;
 
 namespace Quorate.Client;
@@ -33,10 +32,8 @@ internal sealed partial class ConnectedClient
     public override QuorateWorkQueue<T> GetWorkQueue<T>(string name, WorkQueueOptions? options = null) =>
         DefaultGroup.GetWorkQueue<T>(name, options);
 
-    [Experimental("QUORATE001")]
     public override QuorateQueue<T> GetQueue<T>(string name, int capacity) => DefaultGroup.GetQueue<T>(name, capacity);
 
-    [Experimental("QUORATE001")]
     public override QuorateBarrier GetBarrier(string name, int participants) => DefaultGroup.GetBarrier(name, participants);
 
     public override QuorateCountdown GetCountdown(string name, long initialCount) => DefaultGroup.GetCountdown(name, initialCount);
@@ -45,17 +42,14 @@ internal sealed partial class ConnectedClient
 
     public override QuorateMultimap<TKey, TValue> GetMultimap<TKey, TValue>(string name) => DefaultGroup.GetMultimap<TKey, TValue>(name);
 
-    [Experimental("QUORATE001")]
     public override QuorateTopic<T> GetTopic<T>(string name) => DefaultGroup.GetTopic<T>(name);
 
-    [Experimental("QUORATE001")]
     public override QuorateTopic<T> GetTopic<T>(string name, TopicKind kind) => DefaultGroup.GetTopic<T>(name, kind);
 
     public override QuorateLog<T> GetLog<T>(string name) => DefaultGroup.GetLog<T>(name);
 
     public override QuorateTree<T> GetTree<T>(string name) => DefaultGroup.GetTree<T>(name);
 
-    [Experimental("QUORATE001")]
     public override QuorateCustom GetCustom(string kind, string name) => DefaultGroup.GetCustom(kind, name);
 
     public override Task<T> TransactAsync<T>(

@@ -1,10 +1,8 @@
-using System.Diagnostics.CodeAnalysis;
 using Quorate.Wire;
 
 namespace Quorate.Client;
 
 /// <summary>Sends requests to an instance of a custom primitive.</summary>
-[Experimental("QUORATE001")]
 internal sealed class ConnectedCustom(DataRows rows, string name) : QuorateCustom
 {
     public override string Name => name;

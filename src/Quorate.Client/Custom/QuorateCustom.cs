@@ -1,12 +1,9 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace Quorate;
 
 /// <summary>Represents an instance of a custom primitive, which is an application-defined function that runs on the members.</summary>
 /// <remarks>
 /// To define the function, derive a class from <c>CustomPrimitive</c> in the Quorate package, and register it at the members.
 /// </remarks>
-[Experimental("QUORATE001")]
 public abstract class QuorateCustom
 {
     /// <summary>Gets the name of the instance.</summary>

@@ -1,11 +1,9 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Quorate.Wire;
 
 namespace Quorate.Client;
 
 /// <summary>Creates the primitives of a gossip group.</summary>
-[Experimental("QUORATE001")]
 internal sealed class ConnectedGossip(ConnectedClient client, string name) : QuorateGossip
 {
     public override string Name => name;
@@ -31,7 +29,6 @@ internal sealed class ConnectedGossip(ConnectedClient client, string name) : Quo
 }
 
 /// <summary>A gossip map, with one entry per key.</summary>
-[Experimental("QUORATE001")]
 internal sealed class ConnectedGossipMap<TKey, TValue>(GossipRows rows, KeyFormat<TKey> keys) : GossipMap<TKey, TValue> where TKey : notnull
 {
     public override async Task<Seen<TValue>?> SeeAsync(TKey key, CancellationToken cancellationToken = default) =>
@@ -87,7 +84,6 @@ internal sealed class ConnectedGossipMap<TKey, TValue>(GossipRows rows, KeyForma
 }
 
 /// <summary>A gossip set, whose items are the keys of entries with empty values.</summary>
-[Experimental("QUORATE001")]
 internal sealed class ConnectedGossipSet<T>(GossipRows rows) : GossipSet<T> where T : notnull
 {
     private readonly ItemFormat<T> _items = new(rows.Primitive);
@@ -144,7 +140,6 @@ internal sealed class ConnectedGossipSet<T>(GossipRows rows) : GossipSet<T> wher
 }
 
 /// <summary>A gossip counter: one entry whose siblings are summed.</summary>
-[Experimental("QUORATE001")]
 internal sealed class ConnectedGossipCounter(GossipRows rows) : GossipCounter
 {
     public override async Task<long> AddAsync(long amount, CancellationToken cancellationToken = default) => new ByteReader(
@@ -158,7 +153,6 @@ internal sealed class ConnectedGossipCounter(GossipRows rows) : GossipCounter
 }
 
 /// <summary>A gossip register: a map with only the empty key.</summary>
-[Experimental("QUORATE001")]
 internal sealed class ConnectedGossipRegister<T>(ConnectedGossipMap<string, T> map) : GossipRegister<T>
 {
     public override Task<Seen<T>?> SeeAsync(CancellationToken cancellationToken = default) => map.SeeAsync("", cancellationToken);
@@ -171,7 +165,6 @@ internal sealed class ConnectedGossipRegister<T>(ConnectedGossipMap<string, T> m
 }
 
 /// <summary>A gossip flag: one entry that exists while the flag is enabled.</summary>
-[Experimental("QUORATE001")]
 internal sealed class ConnectedGossipFlag(GossipRows rows) : GossipFlag
 {
     public override Task RaiseAsync(CancellationToken cancellationToken = default) => rows.ChangeAsync([], [], null, cancellationToken);

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Quorate.Wire;
@@ -6,7 +5,6 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>Reads and writes the entries of one gossip primitive.</summary>
-[Experimental("QUORATE001")]
 internal sealed partial class GossipRows
 {
     private const int Page = 1_000;

@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Diagnostics.CodeAnalysis;
 
 namespace Quorate;
 
@@ -10,7 +9,6 @@ namespace Quorate;
 /// memory, and is lost if all members stop. A write whose response is lost throws <see cref="QuorateOutcomeUnknownException"/>; it was
 /// applied once or not at all.
 /// </remarks>
-[Experimental("QUORATE001")]
 public abstract class QuorateGossip
 {
     /// <summary>Gets the name of the group.</summary>
@@ -42,7 +40,6 @@ public abstract class QuorateGossip
 
 /// <summary>Represents the values that a read returned for a gossip map entry or a gossip register.</summary>
 /// <remarks>To replace exactly these values, pass this object as the <c>over</c> argument of a write.</remarks>
-[Experimental("QUORATE001")]
 public sealed class Seen<T>
 {
     internal Seen(IReadOnlyList<T> values, byte[] dots) => (Values, Dots) = (values, dots);
@@ -58,7 +55,6 @@ public sealed class Seen<T>
 }
 
 /// <summary>Represents an eventually consistent map. Concurrent writes to one key are all kept until a later write replaces them.</summary>
-[Experimental("QUORATE001")]
 public abstract class GossipMap<TKey, TValue> where TKey : notnull
 {
     /// <summary>Gets an entry from the connected member. The result may be stale.</summary>
@@ -134,7 +130,6 @@ public abstract class GossipMap<TKey, TValue> where TKey : notnull
 }
 
 /// <summary>Represents an eventually consistent set. If clients add and remove an item concurrently, the item stays in the set.</summary>
-[Experimental("QUORATE001")]
 public abstract class GossipSet<T> where T : notnull
 {
     /// <summary>Adds an item to the set.</summary>
@@ -184,7 +179,6 @@ public abstract class GossipSet<T> where T : notnull
 }
 
 /// <summary>Represents an eventually consistent counter that sums the additions made at all members.</summary>
-[Experimental("QUORATE001")]
 public abstract class GossipCounter
 {
     /// <summary>
@@ -218,7 +212,6 @@ public abstract class GossipCounter
 }
 
 /// <summary>Represents a single eventually consistent value. Concurrent writes are all kept until a later write replaces them.</summary>
-[Experimental("QUORATE001")]
 public abstract class GossipRegister<T>
 {
     /// <summary>Gets the register's values from the connected member. The result may be stale.</summary>
@@ -257,7 +250,6 @@ public abstract class GossipRegister<T>
 /// Represents an eventually consistent Boolean flag that is initially disabled. If clients enable and disable the flag concurrently, it
 /// ends up enabled.
 /// </summary>
-[Experimental("QUORATE001")]
 public abstract class GossipFlag
 {
     /// <summary>Enables the flag.</summary>

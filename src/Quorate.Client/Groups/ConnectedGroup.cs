@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Quorate.Client.Core;
 using Quorate.Wire;
@@ -87,14 +86,12 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     public override QuorateWorkQueue<T> GetWorkQueue<T>(string name, WorkQueueOptions? options = null) =>
         new ConnectedWorkQueue<T>(PartitionOf(name), RowsOf(PrimitiveKind.WorkQueue, name), QueuePart.Items, Queues.Checked(options));
 
-    [Experimental("QUORATE001")]
     public override QuorateQueue<T> GetQueue<T>(string name, int capacity)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(capacity);
         return new ConnectedQueue<T>(PartitionOf(name), RowsOf(PrimitiveKind.Queue, name), capacity);
     }
 
-    [Experimental("QUORATE001")]
     public override QuorateBarrier GetBarrier(string name, int participants)
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(participants);
@@ -112,10 +109,8 @@ internal sealed partial class ConnectedGroup : QuorateGroup
     public override QuorateMultimap<TKey, TValue> GetMultimap<TKey, TValue>(string name) =>
         new ConnectedMultimap<TKey, TValue>(RowsOf(PrimitiveKind.Multimap, name));
 
-    [Experimental("QUORATE001")]
     public override QuorateTopic<T> GetTopic<T>(string name) => new ConnectedTopic<T>(PartitionOf(name), RowsOf(PrimitiveKind.Topic, name));
 
-    [Experimental("QUORATE001")]
     public override QuorateTopic<T> GetTopic<T>(string name, TopicKind kind) => kind switch
     {
         TopicKind.Ordered => GetTopic<T>(name),
@@ -128,7 +123,6 @@ internal sealed partial class ConnectedGroup : QuorateGroup
 
     public override QuorateTree<T> GetTree<T>(string name) => new ConnectedTree<T>(PartitionOf(name), RowsOf(PrimitiveKind.Tree, name));
 
-    [Experimental("QUORATE001")]
     public override QuorateCustom GetCustom(string kind, string name)
     {
         ArgumentException.ThrowIfNullOrEmpty(kind);

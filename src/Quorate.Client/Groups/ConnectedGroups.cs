@@ -1,11 +1,9 @@
-using System.Diagnostics.CodeAnalysis;
 using Quorate.Client.Core;
 using Quorate.Wire;
 
 namespace Quorate.Client;
 
 /// <summary>Manages the catalog of groups, which is a primitive in the root partition (partitions.md §2).</summary>
-[Experimental("QUORATE001")]
 internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
 {
     /// <summary>The polling interval for a group that is being created or deleted.</summary>

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Quorate.Wire;
 
 namespace Quorate;
@@ -6,7 +5,6 @@ namespace Quorate;
 /// <summary>
 /// Creates, lists and deletes the partition groups of a cluster. The group <c>default</c> always exists, and is not listed.
 /// </summary>
-[Experimental("QUORATE001")]
 public abstract class QuorateGroups
 {
     /// <summary>Creates a group with the default options, and waits until the group is ready.</summary>
@@ -100,7 +98,6 @@ public abstract class QuorateGroups
 }
 
 /// <summary>Configures a new group. After the group is created, only its number of replicas can be changed.</summary>
-[Experimental("QUORATE001")]
 public sealed class QuorateGroupOptions
 {
     /// <summary>Gets or sets the number of partitions, from 1 to 256. Each partition has its own log and leader.</summary>
@@ -139,7 +136,6 @@ public sealed class QuorateGroupOptions
 }
 
 /// <summary>Specifies how a group distributes its data over its partitions.</summary>
-[Experimental("QUORATE001")]
 public enum QuoratePartitionBy
 {
     /// <summary>Each primitive is stored entirely in one partition, which its name determines.</summary>
@@ -159,7 +155,6 @@ public enum QuoratePartitionBy
 /// Specifies when the primary of a <c>primary-backup</c> partition acknowledges a write. Groups that use a consensus protocol, such as
 /// <c>raft</c>, always wait for a majority instead.
 /// </summary>
-[Experimental("QUORATE001")]
 public enum QuorateReplication
 {
     /// <summary>
@@ -182,7 +177,6 @@ public enum QuorateReplication
 /// <param name="Replicas">The replica count of the partition that has the fewest replicas, or 0 if no replicas are assigned yet.</param>
 /// <param name="Members">The ids of the members that hold at least one partition.</param>
 /// <param name="Trouble">The problem that keeps the group from making progress, or an empty string.</param>
-[Experimental("QUORATE001")]
 public sealed record QuorateGroupView(
     string Name, QuorateGroupState State, string Protocol, int Partitions, int Replicas, IReadOnlyList<int> Members, string Trouble)
 {
@@ -202,7 +196,6 @@ public sealed record QuorateGroupView(
 }
 
 /// <summary>Specifies the lifecycle state of a partition group.</summary>
-[Experimental("QUORATE001")]
 public enum QuorateGroupState
 {
     /// <summary>The group is being created. The cluster is assigning its replicas to members.</summary>

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using Quorate.Wire;
@@ -6,7 +5,6 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>Queries the membership table of the connected member.</summary>
-[Experimental("QUORATE001")]
 internal sealed class ConnectedMembers(ConnectedClient client) : QuorateMembers
 {
     private PartitionClient Root => client.DefaultGroup.PartitionOf(client.Name);

@@ -1,5 +1,4 @@
 using System.ComponentModel;
-using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Text;
 using System.Text.Json.Serialization;
@@ -13,7 +12,6 @@ namespace Quorate;
 /// The information can be wrong for several seconds. Use it for dashboards and routing hints, and use a lock or an election where
 /// correctness matters.
 /// </remarks>
-[Experimental("QUORATE001")]
 public abstract class QuorateMembers
 {
     /// <summary>Lists the peers (members and clients) that are alive: members first, and then clients sorted by name.</summary>
@@ -49,7 +47,6 @@ public abstract class QuorateMembers
 /// <param name="Labels">The peer's labels, such as <c>zone=a</c>.</param>
 /// <param name="Load">For a member, its processor usage in percent. For a client, the load that it reported.</param>
 /// <param name="Member">For a member, its own id. For a client, the id of the member that it is connected to.</param>
-[Experimental("QUORATE001")]
 public sealed record QuoratePeer(
     string Id, bool IsMember, QuoratePeerState State, string Name, string Address, string Version, string Labels, int Load, int Member)
 {
@@ -75,7 +72,6 @@ public sealed record QuoratePeer(
 }
 
 /// <summary>Specifies the state of a member or client according to the failure detector.</summary>
-[Experimental("QUORATE001")]
 public enum QuoratePeerState
 {
     /// <summary>The peer is responding.</summary>

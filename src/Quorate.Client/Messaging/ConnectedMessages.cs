@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text;
@@ -8,7 +7,6 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>Sends and receives messages through the connected member.</summary>
-[Experimental("QUORATE001")]
 internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessages
 {
     private const int Batch = 4096;
@@ -215,7 +213,6 @@ internal sealed class ConnectedMessages(ConnectedClient client) : QuorateMessage
 }
 
 /// <summary>Implements a topic whose messages are not stored.</summary>
-[Experimental("QUORATE001")]
 internal sealed class QuickTopic<T>(ConnectedMessages messages, string name) : QuorateTopic<T>
 {
     public override string Name => name;

@@ -1,10 +1,7 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace Quorate;
 
 /// <summary>Sends messages between connected clients by topic. Messages are not stored, and are delivered at most once.</summary>
 /// <remarks>Use a work queue or a log for messages that must not be lost.</remarks>
-[Experimental("QUORATE001")]
 public abstract class QuorateMessages
 {
     /// <summary>Sends a message to all current subscribers of a topic.</summary>
@@ -72,7 +69,6 @@ public abstract class QuorateMessages
 }
 
 /// <summary>Specifies the delivery guarantees of a topic.</summary>
-[Experimental("QUORATE001")]
 public enum TopicKind
 {
     /// <summary>A majority of the members acknowledges each message, and all subscribers receive messages in the same order.</summary>

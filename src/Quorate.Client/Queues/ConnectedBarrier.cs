@@ -1,11 +1,9 @@
-using System.Diagnostics.CodeAnalysis;
 using Quorate.Client.Core;
 using Quorate.Wire;
 
 namespace Quorate.Client;
 
 /// <summary>Implements a barrier over a wait queue.</summary>
-[Experimental("QUORATE001")]
 internal sealed class ConnectedBarrier(PartitionClient client, string name, int participants) : QuorateBarrier
 {
     public override string Name => name;

@@ -1,5 +1,4 @@
 using System.Buffers.Binary;
-using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using Quorate.Client.Core;
 using Quorate.Wire;
@@ -86,7 +85,6 @@ internal sealed class ConnectedLog<T>(PartitionClient client, DataRows rows) : Q
 }
 
 /// <summary>Implements an ordered topic as one row that each message overwrites. Subscribers follow the row's changes.</summary>
-[Experimental("QUORATE001")]
 internal sealed class ConnectedTopic<T>(PartitionClient client, DataRows rows) : QuorateTopic<T>
 {
     public override string Name => rows.Name;

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Quorate.Client.Core;
 using Quorate.Wire;
 
@@ -8,7 +7,6 @@ namespace Quorate.Client;
 /// Implements a queue as a work queue whose items are removed before the caller receives them. A consumer waits for a claim, which it can
 /// give up at any time, and then exchanges the claim for the oldest item.
 /// </summary>
-[Experimental("QUORATE001")]
 internal sealed class ConnectedQueue<T>(PartitionClient client, DataRows rows, int capacity) : QuorateQueue<T>
 {
     private const int MaxBytes = Limits.LargestRequestBytes - 1024;

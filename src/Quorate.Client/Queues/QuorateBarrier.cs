@@ -1,9 +1,6 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace Quorate;
 
 /// <summary>Represents a reusable distributed barrier at which a number of participants wait for each other.</summary>
-[Experimental("QUORATE001")]
 public abstract class QuorateBarrier
 {
     /// <summary>Gets the name of the barrier.</summary>

@@ -47,7 +47,6 @@ public sealed record Message<T>(T Value, long Position, DateTimeOffset Time, lon
 }
 
 /// <summary>Represents a publish-subscribe topic that delivers messages to its current subscribers.</summary>
-[Experimental("QUORATE001")]
 public abstract class QuorateTopic<T> : QuorateData<QuorateTopic<T>>
 {
     /// <summary>Publishes a message to all current subscribers.</summary>

@@ -1,12 +1,9 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace Quorate;
 
 /// <summary>
 /// Represents a bounded first-in, first-out queue. An item is removed as soon as it is dequeued, and is lost if its consumer then crashes.
 /// Use <see cref="QuorateWorkQueue{T}"/> for work that must be completed.
 /// </summary>
-[Experimental("QUORATE001")]
 public abstract class QuorateQueue<T> : QuorateData<QuorateQueue<T>>
 {
     /// <summary>Adds an item to the queue. If the queue is full, the call waits until there is space.</summary>

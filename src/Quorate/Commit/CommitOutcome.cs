@@ -1,5 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace Quorate;
 
 /// <summary>
@@ -10,5 +8,4 @@ namespace Quorate;
 /// <see langword="true"/> if the transaction committed at every resource, or <see langword="false"/> if it committed at none.
 /// </param>
 /// <param name="Reason">The reason for the abort, or an empty string if the transaction committed.</param>
-[Experimental("QUORATE001")]
 public readonly record struct CommitOutcome(bool Committed, string Reason);

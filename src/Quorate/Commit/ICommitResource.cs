@@ -1,5 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace Quorate;
 
 /// <summary>Represents a participant in two-phase commit, such as a database, a queue or a file store.</summary>
@@ -8,7 +6,6 @@ namespace Quorate;
 /// for different transactions may be concurrent. If <see cref="PrepareAsync"/> throws, the transaction is aborted. If any other method
 /// throws, Quorate retries the call indefinitely.
 /// </remarks>
-[Experimental("QUORATE001")]
 public interface ICommitResource
 {
     /// <summary>
@@ -38,7 +35,6 @@ public interface ICommitResource
 }
 
 /// <summary>A resource's response to <see cref="ICommitResource.PrepareAsync"/>.</summary>
-[Experimental("QUORATE001")]
 public enum CommitVote
 {
     /// <summary>The resource has no record of the transaction. The transaction aborts.</summary>

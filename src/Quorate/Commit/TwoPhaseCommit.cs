@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using System.Diagnostics.CodeAnalysis;
 using Quorate.Commit;
 using Quorate.Hosting;
 using Quorate.Protocols.AtomicCommit;
@@ -18,7 +17,6 @@ namespace Quorate;
 /// While a process is down, the prepared transactions that depend on that process wait for it to restart. See
 /// docs/protocols/atomic-commit.md. This type is thread-safe.
 /// </remarks>
-[Experimental("QUORATE001")]
 public sealed class TwoPhaseCommit : IAsyncDisposable
 {
     /// <summary>Each of up to 254 resources has two logs in the journal, and each log needs 2 KiB at the start of a segment.</summary>

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -8,7 +7,6 @@ namespace Quorate;
 /// Configures <see cref="TwoPhaseCommit"/>. You identify each resource by a number, which must be the same in all processes and must never
 /// change.
 /// </summary>
-[Experimental("QUORATE001")]
 public sealed class TwoPhaseCommitOptions
 {
     /// <summary>

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Runtime.ExceptionServices;
 using Quorate.Primitives;
 
@@ -9,7 +8,6 @@ internal abstract class CustomKind(string name)
 {
     public string Name => name;
 
-    [Experimental("QUORATE001")]
     public static CustomKind Of<TRequest, TAnswer>(string kind, CustomPrimitive<TRequest, TAnswer> primitive)
     {
         ArgumentException.ThrowIfNullOrEmpty(kind);
@@ -33,7 +31,6 @@ internal abstract class CustomKind(string name)
 }
 
 /// <summary>Adapts a typed custom primitive to the row store: serializes requests and responses, and enforces the time limit.</summary>
-[Experimental("QUORATE001")]
 internal sealed class CustomKind<TRequest, TAnswer>(string name, CustomPrimitive<TRequest, TAnswer> primitive) : CustomKind(name)
 {
     public override CustomFunction Function()

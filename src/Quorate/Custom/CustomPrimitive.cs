@@ -1,5 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
-
 namespace Quorate;
 
 /// <summary>Provides the base class for application-defined primitives.</summary>
@@ -10,7 +8,6 @@ namespace Quorate;
 /// the leader, and the other members receive only the resulting writes. You can therefore roll out a new version of the code one member at
 /// a time.
 /// </remarks>
-[Experimental("QUORATE001")]
 public abstract class CustomPrimitive<TRequest, TAnswer>
 {
     /// <summary>
@@ -25,7 +22,6 @@ public abstract class CustomPrimitive<TRequest, TAnswer>
 
 /// <summary>Provides access to the rows of a custom primitive. Rows are key-value pairs that are ordered by key.</summary>
 /// <remarks>A byte array is stored as is. Other values are stored as JSON.</remarks>
-[Experimental("QUORATE001")]
 public abstract class CustomRows
 {
     /// <summary>Gets the time of the request. It is constant during a request and never decreases between requests.</summary>

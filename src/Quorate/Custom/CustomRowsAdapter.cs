@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Text;
 using Quorate.Client;
 using Quorate.Primitives;
@@ -8,7 +7,6 @@ namespace Quorate.Custom;
 /// <summary>
 /// The rows that a custom primitive sees. The primitive runs on its own thread, and loses access when the member stops waiting for it.
 /// </summary>
-[Experimental("QUORATE001")]
 internal sealed class CustomRowsAdapter(Rows rows) : CustomRows
 {
     /// <summary>The bytes of a value that cost as much to read as one more row.</summary>

@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Quorate.Custom;
@@ -133,7 +132,6 @@ public sealed partial class QuorateMember : IServed
     /// <param name="kind">The name by which clients refer to this kind of primitive. It must not contain a slash.</param>
     /// <param name="primitive">The implementation.</param>
     /// <exception cref="InvalidOperationException">The member has already been started.</exception>
-    [Experimental("QUORATE001")]
     public void AddPrimitive<TRequest, TAnswer>(string kind, CustomPrimitive<TRequest, TAnswer> primitive)
     {
         if (_isStarted) throw new InvalidOperationException($"Cannot add the primitive \"{kind}\": the member has been started.");

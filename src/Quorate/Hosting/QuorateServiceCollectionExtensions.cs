@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Configuration;
 using Quorate;
 using Quorate.Custom;
@@ -61,7 +60,6 @@ public static class QuorateServiceCollectionExtensions
     /// <param name="kind">The name by which clients refer to this kind of primitive. It must not contain a slash.</param>
     /// <param name="primitive">The implementation.</param>
     /// <returns>The service collection.</returns>
-    [Experimental("QUORATE001")]
     public static IServiceCollection AddQuoratePrimitive<TRequest, TAnswer>(
         this IServiceCollection services, string kind, CustomPrimitive<TRequest, TAnswer> primitive) =>
         services.AddSingleton(CustomKind.Of(kind, primitive));

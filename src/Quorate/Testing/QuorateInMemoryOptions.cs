@@ -1,4 +1,3 @@
-using System.Diagnostics.CodeAnalysis;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Logging.Abstractions;
 using Quorate.Custom;
@@ -28,7 +27,6 @@ public sealed class QuorateInMemoryOptions
     public ILoggerFactory? LoggerFactory { get; set; }
 
     /// <summary>Registers a custom primitive at every member.</summary>
-    [Experimental("QUORATE001")]
     public void AddPrimitive<TRequest, TAnswer>(string kind, CustomPrimitive<TRequest, TAnswer> primitive) =>
         _primitives.Add(CustomKind.Of(kind, primitive));
 
