@@ -59,8 +59,14 @@ public sealed class CostTests(ITestOutputHelper output)
         new Load(options).Prepare();
         await RunAsync(options, Requests);
         var before = await CountsAsync(http);
-        await RunAsync(options, 4 * Requests);
-        var after = await CountsAsync(http);
+        var after = before;
+
+        // The members share the load unevenly, so one round may give one of them too few requests.
+        for (int round = 0; round < 3 && after.Zip(before, static (a, b) => a.Requests - b.Requests).Min() < Requests; round++)
+        {
+            await RunAsync(options, 4 * Requests);
+            after = await CountsAsync(http);
+        }
         return [.. before.Zip(after)];
     }
 
