@@ -27,6 +27,9 @@ internal enum RulesLevel : byte
     /// <summary>Larger groups and clusters, and queues that keep their order when a consumer leaves.</summary>
     V6 = 6,
 
+    /// <summary>Online backups, the revocation of sessions, and the deletion of any primitive by an administrator.</summary>
+    V7 = 7,
+
     /// <summary>The highest level that this release implements.</summary>
-    Latest = V6,
+    Latest = V7,
 }
