@@ -1,0 +1,49 @@
+namespace Quorate.Storage.FileSystem;
+
+/// <summary>
+/// Writes a file that only its owner can read, and that has its final name only when it is complete and durable. Disposing it before
+/// <see cref="Commit"/> deletes what was written. Failures are <see cref="IOException"/> or <see cref="UnauthorizedAccessException"/>.
+/// </summary>
+internal sealed class AtomicFile : IDisposable
+{
+    /// <summary>Ends the name of an incomplete file, which a killed process leaves behind.</summary>
+    public const string TemporarySuffix = ".partial";
+
+    private readonly string _path, _temporary;
+
+    public AtomicFile(string path)
+    {
+        _path = Path.GetFullPath(path);
+        if (Directory.Exists(_path)) throw new IOException($"{_path} is a directory");
+        _temporary = $"{_path}.{Guid.NewGuid():N}{TemporarySuffix}";
+        // Without a buffer, closing the stream cannot fail on a full disk.
+        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
+        if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+        Stream = new FileStream(_temporary, options);
+    }
+
+    public FileStream Stream { get; }
+
+    /// <summary>Syncs the file and gives it its final name.</summary>
+    /// <param name="overwrite">Whether to replace an existing file instead of failing.</param>
+    public void Commit(bool overwrite = true)
+    {
+        DurableSync.File(Stream);
+        Stream.Dispose();
+        File.Move(_temporary, _path, overwrite);
+        try
+        {
+            DurableSync.Directory(Path.GetDirectoryName(_path)!);
+        }
+        catch (DiskException failure)
+        {
+            throw new IOException(failure.Message, failure);
+        }
+    }
+
+    public void Dispose()
+    {
+        Stream.Dispose();
+        if (File.Exists(_temporary)) File.Delete(_temporary);
+    }
+}
