@@ -25,9 +25,6 @@ internal static class Flag
     public static Option<double> Seconds(string name, double value, string description) =>
         new(name) { Description = description, HelpName = "S", DefaultValueFactory = _ => value, CustomParser = ParseSeconds };
 
-    public static Option<string> Servers() =>
-        WithDefault("--servers", "HOST:PORT,...", "127.0.0.1:2181", "Client addresses of the members");
-
     public static double? ParseOptionalSeconds(ArgumentResult given) => ParseSeconds(given);
 
     public static T GetPositive<T>(this ParseResult parsed, Option<T> option) where T : struct, INumber<T> =>

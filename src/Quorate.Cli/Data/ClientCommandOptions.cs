@@ -10,7 +10,7 @@ namespace Quorate.Cli.Data;
 internal sealed class ClientCommandOptions
 {
     public const int NotFound = 3;
-    private readonly Option<string> _servers = Flag.Servers();
+    private readonly ServersOption _servers = new();
     private readonly Option<bool> _json = Flag.Switch("--json", "Print one JSON object per line");
 
     private readonly TlsFlags _tls;
@@ -40,7 +40,7 @@ internal sealed class ClientCommandOptions
 
     public QuorateGossip GossipOf(ParseResult parsed, QuorateClient client) => client.GetGossip(parsed.GetValue(_group)!);
 
-    public string ServersOf(ParseResult parsed) => parsed.GetValue(_servers)!;
+    public ClusterAddresses AddressesOf(ParseResult parsed) => _servers.Parse(parsed, _tls);
 
     public bool IsJson(ParseResult parsed) => parsed.GetValue(_json);
 
@@ -54,12 +54,11 @@ internal sealed class ClientCommandOptions
     {
         try
         {
-            if (SharedClient is { } kept && parsed.GetResult(_servers) is null or { Implicit: true })
-                return await work(kept);
+            if (SharedClient is { } kept && !_servers.IsGiven(parsed)) return await work(kept);
             // Other clients see this name as the holder of a lock.
             string name = $"{Environment.MachineName}, process {Environment.ProcessId}";
             var options =
-                new QuorateClientOptions { ConnectionString = parsed.GetValue(_servers)!, ClientName = name, Tls = _tls.Of(parsed) };
+                new QuorateClientOptions { ConnectionString = _servers.Of(parsed), ClientName = name, Tls = _tls.Of(parsed) };
             options.LoggerFactory = new StandardErrorLog();
             options.User = parsed.GetValue(_user) ?? "";
             options.Password = parsed.GetValue(_password) ?? Environment.GetEnvironmentVariable(EnvironmentSettings.Password) ?? "";
@@ -68,7 +67,7 @@ internal sealed class ClientCommandOptions
         }
         catch (QuorateConfigurationException wrong)
         {
-            throw new CommandException("--servers: " + wrong.Message);
+            throw _servers.Invalid(parsed, wrong.Message);
         }
         catch (ArgumentException wrong)
         {

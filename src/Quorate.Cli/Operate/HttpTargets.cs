@@ -9,6 +9,12 @@ namespace Quorate.Cli.Operate;
 internal sealed record HttpTargets(
     IReadOnlyList<HttpEndpoint> Addresses, IReadOnlyList<(string Name, string Value)> Headers, SslClientAuthenticationOptions Tls)
 {
+    /// <summary>Gets the members in --servers whose HTTP addresses were not found.</summary>
+    public IReadOnlyList<(string Server, string Reason)> Failures { get; init; } = [];
+
+    /// <summary>Gets the number of members that the user specified.</summary>
+    public int Count => Addresses.Count + Failures.Count;
+
     public void AddHeaders(HttpRequestMessage request)
     {
         foreach (var (name, value) in Headers) request.Headers.TryAddWithoutValidation(name, value);
@@ -18,13 +24,15 @@ internal sealed record HttpTargets(
 /// <summary>The options shared by commands that call a member's HTTP API.</summary>
 internal sealed class HttpCommandOptions
 {
-    public const int DefaultPort = 8080;
+    private const int DefaultPort = 8080;
 
-    private readonly Option<string> _http = new("--http")
+    private readonly ServersOption _servers = new()
     {
-        Description = "HTTP address of one or more members", HelpName = "HOST:PORT[/PREFIX],...",
-        DefaultValueFactory = _ => DefaultHttp,
+        Description = $"Client addresses of one or more members, which report their HTTP addresses; default: {EnvironmentSettings.Servers}",
     };
+
+    private readonly Option<string?> _http = Flag.Optional<string?>("--http", "HOST:PORT[/PREFIX],...",
+        $"HTTP addresses of one or more members, instead of --servers; default without --servers: 127.0.0.1:{DefaultPort}");
 
     private readonly Option<string[]> _header = Flag.Repeated("--header", "NAME:VALUE",
         "Header to send with each request, for example for authorization");
@@ -34,18 +42,30 @@ internal sealed class HttpCommandOptions
     /// <summary>Adds the options to a command, and with <paramref name="recursive"/> to its subcommands.</summary>
     public HttpCommandOptions(Command command, bool recursive = false)
     {
-        _http.Recursive = _header.Recursive = recursive;
+        _servers.Recursive = _http.Recursive = _header.Recursive = recursive;
+        command.Options.Add(_servers);
         command.Options.Add(_http);
         command.Options.Add(_header);
         _tls = new TlsFlags(command, recursive);
     }
 
-    /// <summary>Gets or sets the default of --http. A shell sets it, so that all of its commands go to the same cluster.</summary>
-    public static string DefaultHttp { get; set; } = $"127.0.0.1:{DefaultPort}";
+    /// <summary>Gets or sets the shell's --http and --servers, so that all of its commands go to the same cluster.</summary>
+    public static (string? Http, ClusterAddresses Cluster)? Shell { get; set; }
 
-    public HttpTargets Of(ParseResult parsed) =>
-        new(MemberHttpClient.Parse(parsed.GetValue(_http)!), [.. (parsed.GetValue(_header) ?? []).Select(Header)],
-            _tls.Of(parsed) ?? new());
+    /// <summary>Returns the members to contact. Options take precedence over the shell, and the shell over the environment.</summary>
+    public HttpTargets Of(ParseResult parsed)
+    {
+        var tls = _tls.Of(parsed);
+        var settings = new HttpTargets([], [.. (parsed.GetValue(_header) ?? []).Select(Header)], tls ?? new());
+        var shell = _servers.IsGiven(parsed) ? null : Shell;
+        string? http = parsed.GetValue(_http) ?? shell?.Http;
+        if (shell is null && !_servers.IsGiven(parsed) && ServersOption.Variable is null) http ??= $"127.0.0.1:{DefaultPort}";
+        if (http is not null) return settings with { Addresses = MemberHttpClient.Parse(http) };
+        var cluster = shell?.Cluster ?? _servers.Parse(parsed, _tls);
+        settings = settings with { Tls = tls ?? cluster.Tls ?? new() };
+        var discovery = new HttpDiscovery(settings, cluster.Tls, shell is null ? null : DefaultPort);
+        return discovery.FindAsync(cluster.Servers).GetAwaiter().GetResult();
+    }
 
     private static (string, string) Header(string text)
     {

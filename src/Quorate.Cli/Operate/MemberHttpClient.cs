@@ -79,20 +79,20 @@ internal static class MemberHttpClient
     }
 
     /// <summary>Posts to every member, and returns each response and whether it succeeded.</summary>
-    public static async Task<IReadOnlyList<(HttpEndpoint Member, bool Done, string Said)>> PostToEachAsync(HttpTargets targets, string path)
+    public static async Task<IReadOnlyList<(string Member, bool Done, string Said)>> PostToEachAsync(HttpTargets targets, string path)
     {
-        var said = new List<(HttpEndpoint, bool, string)>();
+        var said = targets.Failures.Select(static failure => (failure.Server, false, failure.Reason)).ToList();
         foreach (var given in targets.Addresses)
         {
             try
             {
                 var place = (await FindAsync(targets, given)).Place;
                 var (code, body) = await PostAsync(targets, place, path);
-                said.Add((given, code == HttpStatusCode.OK, code == HttpStatusCode.OK ? body.Trim() : ErrorOf(body)));
+                said.Add(($"{given}", code == HttpStatusCode.OK, code == HttpStatusCode.OK ? body.Trim() : ErrorOf(body)));
             }
             catch (CommandException unreachable)
             {
-                said.Add((given, false, unreachable.Message));
+                said.Add(($"{given}", false, unreachable.Message));
             }
         }
         return said;

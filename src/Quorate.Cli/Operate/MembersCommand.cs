@@ -206,7 +206,7 @@ internal static class MembersCommand
             string named = parsed.GetValue(indexes)!;
             if (LogIndexes.Parse(named, out string reason) is null) throw new CommandException("--indexes: " + reason);
             var targets = http.Of(parsed);
-            if (targets.Addresses.Count != 1) throw new CommandException("--http: specify only the damaged member");
+            if (targets.Count != 1) throw new CommandException("--servers or --http: specify only the damaged member");
             return Post(targets, $"{Members}accept-loss?indexes={Uri.EscapeDataString(named)}");
         });
         return command;

@@ -17,11 +17,12 @@ internal static class StatusCommand
         var http = new HttpCommandOptions(command);
         command.SetAction(parsed => Interrupt.Run(async _ =>
         {
-            bool passed = true;
             var targets = http.Of(parsed);
+            bool passed = targets.Failures.Count == 0;
             bool asksStop = parsed.GetValue(safeToStop);
-            if (asksStop && targets.Addresses.Count > 1)
-                throw new CommandException("--safe-to-stop checks one member at a time: give --http a single address");
+            if (asksStop && targets.Count > 1)
+                throw new CommandException("--safe-to-stop checks one member at a time: give --servers or --http a single address");
+            foreach (var (server, reason) in targets.Failures) Program.Fail($"{server}: {reason}");
             foreach (var place in targets.Addresses)
             {
                 try

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Globalization;
 using Quorate.Cli.Data;
 using Quorate.Cli.Operate;
-using Quorate.Client;
 using Quorate.Commands;
 
 namespace Quorate.Cli.Prompt;
@@ -24,19 +23,16 @@ internal static class ShellCommand
                 + "exit code is then that of the last command.");
         var options = new ClientCommandOptions(command, hasJson: false);
         var http = Flag.Optional<string?>("--http", "HOST:PORT[/PREFIX],...",
-            "HTTP address for the commands `status`, `members` and `transfer-leadership`; default: port 8080 of the hosts in --servers");
+            "HTTP address for the commands `status`, `members` and `transfer-leadership`; default: those of the members in --servers");
         command.Options.Add(http);
         command.SetAction(parsed => options.RunAsync(parsed, client =>
         {
             ClientCommandOptions.SharedClient = client;
-            HttpCommandOptions.DefaultHttp = parsed.GetValue(http) ?? DefaultHttpOf(options.ServersOf(parsed));
+            HttpCommandOptions.Shell = (parsed.GetValue(http), options.AddressesOf(parsed));
             return Task.FromResult(Run(Console.IsInputRedirected ? Console.In.ReadLine : null));
         }).GetAwaiter().GetResult());
         return command;
     }
-
-    private static string DefaultHttpOf(string servers) => string.Join(',', ConnectionString.Addresses(servers.Split(';')[0])
-        .Select(static server => $"{server[..server.LastIndexOf(':')]}:{HttpCommandOptions.DefaultPort}").Distinct());
 
     /// <param name="piped">Reads the next line of piped input; null for an interactive shell.</param>
     private static int Run(Func<string?>? piped)

@@ -19,7 +19,7 @@ internal static class BenchCommand
             Description = "Workload: set, get, create or mix, optionally followed by the znode size, as in set100 or get1k",
                 DefaultValueFactory = _ => "set100",
         };
-        var servers = Flag.Servers();
+        var servers = new ServersOption();
         var conns = Flag.WithDefault("--conns", "N", 30, "Number of connections, spread over the servers");
         var pipeline = Flag.WithDefault("--pipeline", "N", 16, "Requests in flight per connection");
         var seconds = Flag.Seconds("--seconds", 10, "Duration of the measurement, after a 2-second warm-up");
@@ -43,9 +43,10 @@ internal static class BenchCommand
             if (LoadOptions.Parse(parsed.GetValue(mode)!) is not var (kind, bytes))
                 throw new CommandException($"unknown mode '{parsed.GetValue(mode)}'; it must be set, get, create or mix, optionally "
                     + $"followed by the node size");
+            var cluster = servers.Parse(parsed, tls);
             var options = new LoadOptions
             {
-                Servers = ParseServers(parsed.GetValue(servers)!), Tls = tls.Of(parsed), Mode = kind,
+                Servers = cluster.Servers, Tls = cluster.Tls, Mode = kind,
                 Size = parsed.GetValue(size) ?? bytes ?? 100, Connections = parsed.GetPositive(conns),
                 Pipeline = parsed.GetPositive(pipeline), Keys = parsed.GetPositive(keys), ReadPercent = parsed.GetValue(reads),
                 Seconds = parsed.GetPositive(seconds), Root = parsed.GetValue(root)!,
@@ -59,9 +60,6 @@ internal static class BenchCommand
         }));
         return command;
     }
-
-    public static IReadOnlyList<Address> ParseServers(string text) =>
-        [.. text.Split(',').Select(part => Address.Parse(part.Trim(), out string reason) ?? throw new CommandException($"--servers: '{part}': {reason}"))];
 
     private static async Task<LoadResult> MeasureAsync(LoadOptions options, CancellationToken cancelled)
     {

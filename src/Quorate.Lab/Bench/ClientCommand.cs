@@ -12,7 +12,7 @@ internal static class ClientCommand
     public static Command Create()
     {
         var dev = Flag.Switch("--dev", "Start three temporary members on free ports");
-        var servers = Flag.Servers();
+        var servers = new ServersOption();
         var group = Flag.WithDefault("--group", "NAME", "default", "Group to use; each client gets its own map in it");
         var clients = Flag.WithDefault("--clients", "N", 30, "Number of clients");
         var callers = Flag.WithDefault("--callers", "N", 16, "Concurrent callers per client");
@@ -33,7 +33,7 @@ internal static class ClientCommand
             await using var members = parsed.GetValue(dev) ? new LocalBenchCluster("raft") : null;
             try
             {
-                var at = members?.Servers ?? BenchCommand.ParseServers(parsed.GetValue(servers)!);
+                var at = members?.Servers ?? servers.Parse(parsed).Servers;
                 if (members is not null) await Failover.WaitUntilAllServeAsync(at, 0, cancelled);
                 bool asJson = parsed.GetValue(json);
                 Action<string> report = asJson ? _ => { } : what => Console.Error.WriteLine("measured: " + what);

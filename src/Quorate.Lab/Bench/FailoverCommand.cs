@@ -13,7 +13,7 @@ internal static class FailoverCommand
     {
         var dev = Flag.Switch("--dev", "Start temporary members on free ports");
         var protocol = Flag.WithDefault("--protocol", string.Join('|', GroupProtocol.Names), "raft", "Consensus protocol, with --dev");
-        var servers = Flag.Servers();
+        var servers = new ServersOption();
         var pids = Flag.Optional<string?>("--pids", "FILE|PID,...", "Process IDs or PID files of the servers, in the order of --servers");
         var restart = Flag.Optional<string?>("--restart", "COMMAND",
             "Shell command that restarts a killed server; {i} is replaced by the server's zero-based index");
@@ -30,7 +30,7 @@ internal static class FailoverCommand
             CommandException.ThrowIfNotAllowed(GroupProtocol.Names, "--protocol", parsed.GetValue(protocol)!);
             await using IBenchCluster cluster = parsed.GetValue(dev)
                 ? new LocalBenchCluster(parsed.GetValue(protocol)!)
-                : new ExternalBenchCluster(BenchCommand.ParseServers(parsed.GetValue(servers)!), parsed.GetValue(pids)!.Split(','),
+                : new ExternalBenchCluster(servers.Parse(parsed).Servers, parsed.GetValue(pids)!.Split(','),
                     parsed.GetValue(restart));
             bool asJson = parsed.GetValue(json);
             var failover = new Failover(cluster, parsed.GetValue(load), asJson ? _ => { } : Console.WriteLine);

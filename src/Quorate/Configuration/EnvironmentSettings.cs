@@ -12,6 +12,9 @@ internal static partial class EnvironmentSettings
     /// <summary>The fencing token that <c>quorate lock</c> passes to its child process, which may itself be a member.</summary>
     public const string Fence = "QUORATE_FENCE";
 
+    /// <summary>The connection string with which commands find the cluster.</summary>
+    public const string Servers = "QUORATE_SERVERS";
+
     /// <summary>The password with which commands log in.</summary>
     public const string Password = "QUORATE_PASSWORD";
 
@@ -25,7 +28,8 @@ internal static partial class EnvironmentSettings
         {
             var match = SettingPattern().Match(written);
             if (!match.Success || TestPattern().IsMatch(written) || KubernetesPattern().IsMatch(written)
-                || written is Fence or Password or StackTrace || written.Equals(ConfigFile, StringComparison.OrdinalIgnoreCase)) continue;
+                || written is Fence or Password or Servers or StackTrace
+                || written.Equals(ConfigFile, StringComparison.OrdinalIgnoreCase)) continue;
             yield return new GivenSetting(match.Groups["name"].Value.Replace("__", ".", StringComparison.Ordinal), value, Source, written);
         }
     }

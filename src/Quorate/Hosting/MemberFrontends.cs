@@ -61,6 +61,7 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
             Gate = _gate, Metrics = _typed,
         };
         return new ClientPort(Frontend, sessions, (TypedFrames.Magic.ToArray(), typed),
+            (HttpAddressPort.Magic.ToArray(), new HttpAddressPort(member)),
             (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
             (GossipWire.Magic.ToArray(), new GossipFrontend(member, _gate, Frontend.Shares)),
             (TypedFrames.MultiplexMagic.ToArray(), new MultiplexPort(member, typed, Frontend.Shares)));
