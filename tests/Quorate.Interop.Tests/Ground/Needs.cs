@@ -23,6 +23,11 @@ public enum Needs
     Before = 1024,
     /// <summary>A build of a2f511f.</summary>
     Release = 2048,
+    Helm = 8192,
+    Compose = 16384,
+    Systemd = 32768,
+    /// <summary>Network and mount namespaces, and the tools that the tests use in them.</summary>
+    Namespaces = 65536 | Root,
 }
 
 internal static class Missing
@@ -34,6 +39,12 @@ internal static class Missing
             .FirstOrDefault(File.Exists)
         : null;
     public const string Python = "/usr/bin/python3";
+
+    private static readonly (Needs Need, string Name)[] s_programs =
+    [
+        (Needs.Helm, "helm"), (Needs.Compose, "docker-compose"), (Needs.Systemd, "systemd-analyze"),
+        (Needs.Namespaces, "ip"), (Needs.Namespaces, "curl"),
+    ];
 
     /// <summary>Why the test cannot run here, or null.</summary>
     public static string? Of(Needs needs)
@@ -61,7 +72,9 @@ internal static class Missing
         if (needs.HasFlag(Needs.Release) && !Directory.Exists(Mode.Release))
             return "needs a build of a2f511f (./test --all makes it from git's history)";
         if (needs.HasFlag(Needs.Root) && Environment.UserName != "root") return "needs root";
-        return null;
+        string[] path = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':');
+        return s_programs.Where(p => needs.HasFlag(p.Need) && !path.Any(folder => File.Exists(Path.Combine(folder, p.Name))))
+            .Select(static p => $"needs {p.Name} on the PATH").FirstOrDefault();
     }
 
     private static long HardFileLimit()

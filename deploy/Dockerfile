@@ -1,0 +1,23 @@
+# Build from the root of the repository: docker build -f deploy/Dockerfile -t quorate:0.2.0 .
+FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+ARG TARGETARCH
+WORKDIR /source
+COPY . .
+RUN deploy/build-release "linux-$(echo "$TARGETARCH" | sed s/amd64/x64/)" \
+    && mkdir app \
+    && tar -xzf artifacts/quorate-*.tar.gz --strip-components=1 -C app
+
+FROM mcr.microsoft.com/dotnet/runtime-deps:10.0
+COPY --from=build /source/app /opt/quorate
+# 1654 is the base image's unprivileged user. A new named volume inherits the owner of this directory.
+RUN ln -s /opt/quorate/quorate /usr/local/bin/quorate && install -d -o 1654 -g 1654 -m 700 /var/lib/quorate
+USER 1654:1654
+WORKDIR /var/lib/quorate
+VOLUME /var/lib/quorate
+ENV QUORATE_DATA=/var/lib/quorate/data
+ENV QUORATE_ZOOKEEPER=0.0.0.0:2181
+ENV QUORATE_HTTP=0.0.0.0:8080
+ENV QUORATE_HTTPCHANGES=operator
+EXPOSE 2181 7101 8080
+ENTRYPOINT ["/opt/quorate/quorate"]
+CMD ["serve"]

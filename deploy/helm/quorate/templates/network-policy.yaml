@@ -1,0 +1,21 @@
+{{- if .Values.networkPolicy.enabled }}
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata:
+  name: {{ include "quorate.name" . }}
+  labels: {{- include "quorate.labels" . | nindent 4 }}
+spec:
+  podSelector:
+    matchLabels: {{- include "quorate.selector" . | nindent 6 }}
+  policyTypes: [Ingress]
+  ingress:
+    - from:
+        - podSelector:
+            matchLabels: {{- include "quorate.selector" . | nindent 14 }}
+    - from: {{ toJson .Values.networkPolicy.clients }}
+      ports:
+        - port: {{ include "quorate.clientPort" . }}
+    # Prometheus usually runs in another namespace. This port serves no data without the operator's key.
+    - ports:
+        - port: 8080
+{{- end }}

@@ -1,0 +1,127 @@
+{{- $scheme := include "quorate.scheme" . -}}
+{{- $secrets := dict "tls" .Values.tls.secretName "users" .Values.users.secretName -}}
+apiVersion: apps/v1
+kind: StatefulSet
+metadata:
+  name: {{ include "quorate.name" . }}
+  labels: {{- include "quorate.labels" . | nindent 4 }}
+spec:
+  serviceName: {{ include "quorate.name" . }}-members
+  replicas: {{ .Values.replicas }}
+  ordinals:
+    start: 1
+  # The default policy would deadlock: the first member needs the others to become ready.
+  podManagementPolicy: Parallel
+  selector:
+    matchLabels: {{- include "quorate.selector" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "quorate.labels" . | nindent 8 }}
+      annotations:
+        {{- $scrape := dict "prometheus.io/scrape" "true" "prometheus.io/port" "8080" "prometheus.io/scheme" $scheme }}
+        {{- mergeOverwrite $scrape .Values.podAnnotations | toYaml | nindent 8 }}
+    spec:
+      automountServiceAccountToken: false
+      enableServiceLinks: false
+      imagePullSecrets: {{ toJson .Values.imagePullSecrets }}
+      nodeSelector: {{ toJson .Values.nodeSelector }}
+      tolerations: {{ toJson .Values.tolerations }}
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 1654
+        runAsGroup: 1654
+        fsGroup: 1654
+        fsGroupChangePolicy: OnRootMismatch
+        seccompProfile:
+          type: RuntimeDefault
+      affinity:
+        podAntiAffinity:
+          {{- if eq .Values.antiAffinity "required" }}
+          requiredDuringSchedulingIgnoredDuringExecution:
+            - topologyKey: kubernetes.io/hostname
+              labelSelector:
+                matchLabels: {{- include "quorate.selector" . | nindent 18 }}
+          {{- end }}
+          preferredDuringSchedulingIgnoredDuringExecution:
+            {{- range list "topology.kubernetes.io/zone" "kubernetes.io/hostname" }}
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: {{ . }}
+                labelSelector:
+                  matchLabels: {{- include "quorate.selector" $ | nindent 20 }}
+            {{- end }}
+      containers:
+        - name: quorate
+          image: "{{ .Values.image.repository }}:{{ .Values.image.tag | default .Chart.AppVersion }}"
+          imagePullPolicy: {{ .Values.image.pullPolicy }}
+          {{- if .Values.maintenance }}
+          command: [sh, -c, "trap exit TERM; sleep infinity & wait"]
+          {{- else }}
+          args:
+            - serve
+            {{- range $name, $value := .Values.settings }}
+            - --set
+            {{- /* Helm would print a large number with an exponent. */}}
+            - {{ printf "%s=%s" $name (ternary $value (toJson $value) (kindIs "string" $value)) | quote }}
+            {{- end }}
+          startupProbe:
+            httpGet: { path: /health/live, port: http, scheme: {{ upper $scheme }} }
+            periodSeconds: 2
+            timeoutSeconds: 5
+            failureThreshold: 900
+          livenessProbe:
+            httpGet: { path: /health/live, port: http, scheme: {{ upper $scheme }} }
+            periodSeconds: 10
+            timeoutSeconds: 5
+            failureThreshold: 6
+          {{- end }}
+          readinessProbe:
+            httpGet: { path: /health/ready, port: http, scheme: {{ upper $scheme }} }
+            periodSeconds: 2
+            timeoutSeconds: 5
+          env: {{- include "quorate.env" . | nindent 12 }}
+          ports:
+            - { name: client, containerPort: {{ include "quorate.clientPort" . }} }
+            - { name: peer, containerPort: 7101 }
+            - { name: http, containerPort: 8080 }
+          resources: {{ toJson .Values.resources }}
+          securityContext:
+            allowPrivilegeEscalation: false
+            readOnlyRootFilesystem: true
+            capabilities:
+              drop: [ALL]
+          volumeMounts:
+            - { name: data, mountPath: /var/lib/quorate }
+            - { name: tmp, mountPath: /tmp }
+            {{- range $name, $secret := $secrets }}
+            {{- if $secret }}
+            - { name: {{ $name }}, mountPath: /run/quorate/{{ $name }}, readOnly: true }
+            {{- end }}
+            {{- end }}
+            {{- range .Values.extraVolumeMounts }}
+            - {{ toJson . }}
+            {{- end }}
+      volumes:
+        - { name: tmp, emptyDir: {} }
+        {{- range $name, $secret := $secrets }}
+        {{- if $secret }}
+        - name: {{ $name }}
+          secret: { secretName: {{ quote $secret }}, defaultMode: 0440 }
+        {{- end }}
+        {{- end }}
+        {{- range .Values.extraVolumes }}
+        - {{ toJson . }}
+        {{- end }}
+  volumeClaimTemplates:
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
+        name: data
+      spec:
+        accessModes: [ReadWriteOnce]
+        {{- with .Values.persistence.storageClassName }}
+        storageClassName: {{ quote . }}
+        {{- end }}
+        resources:
+          requests:
+            storage: {{ .Values.persistence.size }}

@@ -1,0 +1,57 @@
+# The number of members. To change it later, follow "Change the number of members" in docs/deployment.md.
+replicas: 3
+
+image:
+  # Build the image with deploy/Dockerfile, and push it to your registry.
+  repository: quorate
+  # The default is the chart's appVersion.
+  tag: ""
+  pullPolicy: IfNotPresent
+imagePullSecrets: []
+
+# Any member settings, by name (docs/reference/settings.md).
+settings:
+  httpChanges: operator
+
+tls:
+  # A Secret with the keys tls.crt, tls.key and ca.crt. It enables TLS for clients, members and HTTP.
+  secretName: ""
+  # Whether clients must present a certificate: need, want or none.
+  clients: need
+
+users:
+  # A Secret with the key "users", which holds a file written by `quorate user add`.
+  secretName: ""
+
+persistence:
+  size: 10Gi
+  # The default is the cluster's default storage class.
+  storageClassName: ""
+
+# A member derives its memory budget from the limit. Set no CPU limit: throttling causes elections.
+resources:
+  requests:
+    cpu: 500m
+    memory: 1Gi
+  limits:
+    memory: 1Gi
+
+# "required" puts each member on its own node. Use "preferred" only on a test cluster with too few nodes.
+antiAffinity: required
+
+networkPolicy:
+  # Allows only members to reach the peer port.
+  enabled: true
+  # The sources that may reach the client port, as NetworkPolicy peers. The default is every pod in the namespace.
+  clients:
+    - podSelector: {}
+
+# Starts the pods without members, so that you can run `quorate restore` or `quorate recover` on their volumes.
+maintenance: false
+
+clusterDomain: cluster.local
+nodeSelector: {}
+tolerations: []
+podAnnotations: {}
+extraVolumes: []
+extraVolumeMounts: []

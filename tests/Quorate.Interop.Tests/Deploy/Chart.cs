@@ -1,0 +1,50 @@
+using System.Globalization;
+using Quorate.Interop.Tests.Ground;
+using YamlDotNet.RepresentationModel;
+
+namespace Quorate.Interop.Tests.Deploy;
+
+/// <summary>Renders the Helm chart, and derives the pods from its StatefulSet as Kubernetes does.</summary>
+internal sealed class Chart(params string[] options)
+{
+    public static readonly string Folder = Path.Combine(Mode.Root, "deploy", "helm", "quorate");
+
+    private readonly YamlNode _set = Yaml.PrintedBy(["helm", "template", "quorate", Folder, "--namespace", "prod", .. options])
+        .Single(static document => document["kind"].ToString() == "StatefulSet");
+
+    public YamlNode PodSpec => _set["spec"]["template"]["spec"];
+
+    public Container[] Pods =>
+        [.. Enumerable.Range(Number(_set["spec"]["ordinals"]["start"]), Number(_set["spec"]["replicas"])).Select(Pod)];
+
+    private YamlNode ContainerSpec => PodSpec["containers"][0];
+
+    public string ProbeUrl(Container pod, string probe)
+    {
+        var get = ContainerSpec[probe]["httpGet"];
+        return $"{get["scheme"]}://{pod.Host}:{ContainerSpec["ports"].Named(get["port"])!["containerPort"]}{get["path"]}";
+    }
+
+    private static int Number(YamlNode node) => int.Parse(node.ToString(), CultureInfo.InvariantCulture);
+
+    private Container Pod(int index)
+    {
+        var fields = new Dictionary<YamlNode, string> { ["metadata.labels['apps.kubernetes.io/pod-index']"] = $"{index}" };
+        var environment = new Dictionary<string, string>();
+        foreach (var variable in ContainerSpec["env"].Items())
+        {
+            environment[variable["name"].ToString()] = variable.Fields().TryGetValue("value", out var value)
+                ? environment.Aggregate($"{value}", static (text, v) => text.Replace($"$({v.Key})", v.Value, StringComparison.Ordinal))
+                : fields[variable["valueFrom"]["fieldRef"]["fieldPath"]];
+        }
+        var mounts = new List<(string, string)>();
+        foreach (var mount in ContainerSpec["volumeMounts"].Items().Where(static mount => mount["mountPath"].ToString() != "/tmp"))
+        {
+            var secret = PodSpec["volumes"].Named(mount["name"])?["secret"]["secretName"];
+            mounts.Add((secret?.ToString() ?? $"{mount["name"]}-{index}", mount["mountPath"].ToString()));
+        }
+        return new Container($"{_set["metadata"]["name"]}-{index}.{_set["spec"]["serviceName"]}.prod.svc.cluster.local",
+            [.. environment.Select(static v => $"{v.Key}={v.Value}")],
+            ContainerSpec.Fields().TryGetValue("args", out var arguments) ? arguments.Strings() : [], [.. mounts]);
+    }
+}

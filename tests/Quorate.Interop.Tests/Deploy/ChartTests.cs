@@ -1,0 +1,76 @@
+using Quorate.Interop.Tests.Ground;
+
+namespace Quorate.Interop.Tests.Deploy;
+
+/// <summary>Checks the Helm chart with Helm, and starts real members with the commands, environments and mounts that it renders.</summary>
+public sealed class ChartTests
+{
+    private const string Secure = "tls.secretName=certificates,users.secretName=accounts";
+    private static readonly string[] s_probes = ["startupProbe", "livenessProbe", "readinessProbe"];
+
+    [InteropTheory(Needs.Helm)]
+    [InlineData("replicas=3", true)]
+    [InlineData(Secure, true)]
+    [InlineData("replicas=1,maintenance=true,antiAffinity=preferred,networkPolicy.enabled=false", true)]
+    [InlineData("tls.secretname=mistyped", false)]
+    [InlineData("replicas=0", false)]
+    public void Helm_lint_accepts_only_valid_values(string values, bool isValid)
+    {
+        var (code, output, error) = Run("helm", "lint", "--strict", Chart.Folder, "--set", values);
+        Assert.True(code == 0 == isValid, output + error);
+    }
+
+    [InteropFact(Needs.Quorate | Needs.Helm)]
+    public void The_chart_has_the_version_and_the_user_of_the_image()
+    {
+        var pod = new Chart().PodSpec;
+        string image = pod["containers"][0]["image"].ToString();
+        Assert.StartsWith(image.Replace(':', ' '), Run(Mode.Quorate, "--version").Out, StringComparison.Ordinal);
+        Assert.Equal(Containers.User, $"{pod["securityContext"]["runAsUser"]}:{pod["securityContext"]["runAsGroup"]}");
+    }
+
+    [InteropFact(Needs.Quorate | Needs.Helm | Needs.Namespaces)]
+    public void The_default_chart_serves_and_grows_by_a_member()
+    {
+        var chart = new Chart();
+        Container[] pods = chart.Pods, grown = new Chart("--set", "replicas=4", "--set-json", "settings.memoryBudget=400000000").Pods;
+        using var containers = new Containers(grown);
+        containers.Start(pods);
+        containers.Exec(Containers.Outsider, "quorate", "map", "put", "colors", "sky", "blue", "--servers", pods[0].Host);
+        Assert.All(s_probes, probe => Assert.Equal("200", containers.StatusCodeOf(chart.ProbeUrl(pods[1], probe))));
+        Assert.Equal("403", containers.StatusCodeOf($"http://{pods[1].Host}:8080/api/maps/colors/sky"));
+
+        // Only the leader's pod can read the key that the change needs.
+        Assert.Contains(pods, pod => containers.TryExec(pod, "quorate", "members", "add", "4", grown[3].Host + ":7101").Code == 0);
+        foreach (var pod in grown.Reverse()) containers.Start(pod);
+        Assert.Contains(grown, pod => containers.TryExec(pod, "quorate", "members", "promote", "4").Code == 0);
+        Assert.Equal("blue", containers.Exec(grown[3], "quorate", "map", "get", "colors", "sky"));
+    }
+
+    [InteropFact(Needs.Quorate | Needs.Helm | Needs.Namespaces)]
+    public void Certificates_and_users_come_from_secrets()
+    {
+        var chart = new Chart("--set", Secure);
+        var pods = chart.Pods;
+        using var containers = new Containers(pods);
+        using var authority = new Authority();
+        string certificate = authority.Give("quorate", "*.quorate-members.prod.svc.cluster.local");
+        foreach (var (key, file) in new[] { ("tls.crt", certificate), ("tls.key", certificate), ("ca.crt", authority.File) })
+            File.Copy(file, Path.Combine(containers.Volume("certificates"), key));
+        containers.Exec(pods[0], "quorate", "user", "add", "quorate", "--file=/run/quorate/users/users", "--certificate", "--write", "a");
+        containers.Start(pods);
+
+        Assert.All(s_probes, probe => Assert.Equal("200", containers.StatusCodeOf(chart.ProbeUrl(pods[1], probe))));
+        containers.Exec(pods[2], "quorate", "status");
+        containers.Exec(pods[2], "quorate", "map", "put", "a", "key", "value");
+        Assert.Contains("permission", containers.TryExec(pods[2], "quorate", "map", "put", "b", "k", "v").Text, StringComparison.Ordinal);
+        Assert.Contains("Connection refused", StatusFromOutside(2181), StringComparison.Ordinal);
+        Assert.Contains("requires TLS", StatusFromOutside(2281), StringComparison.Ordinal);
+
+        string StatusFromOutside(int port) =>
+            containers.TryExec(Containers.Outsider, "quorate", "status", "--servers", $"{pods[0].Host}:{port}").Text;
+    }
+
+    private static (int Code, string Out, string Err) Run(params string[] command) =>
+        Child.Run(Path.Combine(Mode.Scratch, "chart"), command, 60);
+}

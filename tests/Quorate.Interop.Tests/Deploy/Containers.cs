@@ -1,0 +1,118 @@
+using System.Runtime.InteropServices;
+using System.Text.Json;
+using Quorate.Interop.Tests.Ground;
+
+namespace Quorate.Interop.Tests.Deploy;
+
+/// <summary>What a deployment file specifies for one container. A mount maps a volume's name to a path.</summary>
+internal sealed record Container(string Host, string[] Environment, string[] Arguments, (string Volume, string Path)[] Mounts);
+
+/// <summary>
+/// Stands in for a container engine. Each container gets its own network and mount namespaces on a private bridge, so that the host names,
+/// ports and paths of a deployment file apply unchanged. The user, the entry point and the default environment come from the Dockerfile.
+/// </summary>
+internal sealed class Containers : IDisposable
+{
+    /// <summary>A container on the same network that has neither volumes nor settings.</summary>
+    public static readonly Container Outsider = new("outsider", [], [], []);
+
+    private const string Network = """
+        set -e
+        mount -t tmpfs none /run
+        ip link add bridge0 up type bridge
+        for i in $(seq "$0"); do
+            ip netns add host$i
+            ip link add veth$i up master bridge0 type veth peer name eth0 netns host$i
+            ip -n host$i address add 10.0.0.$i/24 dev eth0
+            ip -n host$i link set eth0 up
+            ip -n host$i link set lo up
+        done
+        echo ready
+        exec sleep infinity
+        """;
+
+    private static readonly string[] s_dockerfile = File.ReadAllLines(Path.Combine(Mode.Root, "deploy", "Dockerfile"));
+    private readonly string _directory = Path.Combine(Mode.Scratch, "containers-" + Guid.NewGuid().ToString("N")[..8]);
+    private readonly Dictionary<string, Child> _running = [];
+    private readonly List<string> _hosts;
+    private readonly Child _network;
+
+    public Containers(IEnumerable<Container> containers)
+    {
+        _hosts = [.. containers.Select(static c => c.Host), Outsider.Host];
+        _network = new Child(_directory, ["unshare", "--net", "--mount", "bash", "-c", Network, $"{_hosts.Count}"]);
+        File.WriteAllLines(HostsFile, ["127.0.0.1 localhost", .. _hosts.Select(static (host, i) => $"10.0.0.{i + 1} {host}")]);
+        WaitUntilReady(_network);
+    }
+
+    /// <summary>Gets the image's user and group, as UID:GID.</summary>
+    public static string User => Instructions("USER").Single();
+
+    private string HostsFile => Path.Combine(_directory, "hosts");
+
+    public string Volume(string name) => Directory.CreateDirectory(Path.Combine(_directory, "volumes", name)).FullName;
+
+    /// <summary>Starts or replaces members, and waits until all of them are ready.</summary>
+    public void Start(params Container[] containers)
+    {
+        foreach (var container in containers)
+        {
+            Stop(container);
+            string[] command = [.. Words("ENTRYPOINT"), .. container.Arguments.Length > 0 ? container.Arguments : Words("CMD")];
+            _running[container.Host] = new Child(Path.Combine(_directory, container.Host), Inside(container, command));
+        }
+        foreach (var container in containers) WaitUntilReady(_running[container.Host]);
+    }
+
+    public void Stop(Container container)
+    {
+        if (_running.Remove(container.Host, out var child)) child.Dispose();
+    }
+
+    public (int Code, string Text) TryExec(Container container, params string[] command)
+    {
+        var (code, output, error) = Child.Run(Path.Combine(_directory, "exec"), Inside(container, command), 90);
+        return (code, output + error);
+    }
+
+    public string Exec(Container container, params string[] command)
+    {
+        var (code, text) = TryExec(container, command);
+        Assert.True(code == 0, $"{string.Join(' ', command)} exited with {code}: {text}");
+        return text.Trim();
+    }
+
+    /// <summary>Gets the status code of a URL from outside. Like a Kubernetes probe, it does not verify certificates.</summary>
+    public string StatusCodeOf(string url) => Exec(Outsider, "curl", "-sSk", "-o", "/dev/null", "-w", "%{http_code}", url);
+
+    public void Dispose()
+    {
+        foreach (var child in _running.Values) child.Dispose();
+        _network.Dispose();
+        Directory.Delete(_directory, recursive: true);
+    }
+
+    private static IEnumerable<string> Instructions(string name) =>
+        s_dockerfile.Where(line => line.StartsWith(name + " ", StringComparison.Ordinal)).Select(line => line[(name.Length + 1)..]);
+
+    private static string[] Words(string instruction) => JsonSerializer.Deserialize<string[]>(Instructions(instruction).Single())!;
+
+    private static void WaitUntilReady(Child child)
+    {
+        for (int i = 0; !child.OutText.Contains("ready", StringComparison.Ordinal); i++)
+            Assert.True(!child.WaitForExit(0.1) && i < 900, "not ready: " + child.OutText + child.ErrText);
+    }
+
+    private string[] Inside(Container container, string[] command)
+    {
+        string built = Environment.GetEnvironmentVariable("TESTED_COMMAND") ?? Path.Combine(Mode.Root, ".build", "current", "Quorate.Cli");
+        return
+        [
+            "nsenter", "--target", $"{_network.Pid}", "--mount", "ip", "netns", "exec", $"host{_hosts.IndexOf(container.Host) + 1}",
+            "sh", Path.Combine(Mode.Root, "tests", "Quorate.Interop.Tests", "Deploy", "container.sh"),
+            Path.GetDirectoryName(built)!, Path.Combine(RuntimeEnvironment.GetRuntimeDirectory(), "..", "..", ".."), HostsFile, User,
+            .. container.Mounts.Select(mount => $"{Volume(mount.Volume)}:{mount.Path}"), "--",
+            .. Instructions("ENV"), .. container.Environment, .. command,
+        ];
+    }
+}

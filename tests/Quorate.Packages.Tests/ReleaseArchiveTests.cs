@@ -1,0 +1,35 @@
+using System.Runtime.InteropServices;
+
+namespace Quorate.Packages.Tests;
+
+/// <summary>Builds the release archive for this machine, and runs a member from it.</summary>
+[Collection(nameof(Outside))]
+public class ReleaseArchiveTests(Outside outside)
+{
+    private const string Install = """
+        set -e
+        sha256sum --check SHA256SUMS
+        mkdir app && tar -xzf quorate-*.tar.gz --strip-components=1 -C app
+        ln -s app/quorate quorate
+        test -f app/deploy/systemd/quorate.service
+        env -i ./quorate serve --storage memory --zookeeper 127.0.0.1:0 --http 127.0.0.1:0 >out &
+        trap 'kill $!' EXIT
+        until grep -q ready: out; do kill -0 $!; sleep 0.2; done
+        grep -o '/.*libcoreclr.so' /proc/$!/maps | sort -u
+        servers=$(sed -n 's/^ready:.*zookeeper=\([^ ]*\).*/\1/p' out)
+        env -i ./quorate map put colors sky azure --servers "$servers;operationTimeout=5min"
+        env -i ./quorate map get colors sky --servers "$servers;operationTimeout=5min"
+        """;
+
+    [Fact]
+    public async Task The_archive_runs_without_dotnet()
+    {
+        string folder = outside.PathOf("release");
+        string runtime = RuntimeInformation.OSArchitecture == Architecture.Arm64 ? "linux-arm64" : "linux-x64";
+        await outside.RunAsync(Outside.Checkout, Path.Combine(Outside.Checkout, "deploy", "build-release"), "--output", folder, runtime);
+
+        string printed = await outside.RunAsync(folder, "bash", "-c", Install);
+        Assert.Contains(Path.Combine(folder, "app", "libcoreclr.so"), printed, StringComparison.Ordinal);
+        Assert.Contains("azure", printed, StringComparison.Ordinal);
+    }
+}
