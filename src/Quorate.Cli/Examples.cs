@@ -25,6 +25,10 @@ internal static class Examples
             "quorate user add billing --file users --read '*' --write orders/,invoices/ --hold billing-",
             "quorate user add member7 --file users --certificate --read settings",
         ],
+        "quorate backup" =>
+        [
+            "quorate backup cluster.qbak --servers 10.0.0.1:2181", "quorate backup - --user admin | gpg --encrypt -r ops > cluster.gpg",
+        ],
         "quorate bench messages" => ["quorate bench messages", "quorate bench messages --clients 1000"],
         "quorate bench members" => ["quorate bench members", "quorate bench members --clients 1000"],
         "quorate groups" => ["quorate groups", "quorate groups create orders --partitions 8", "quorate map list stock --group orders"],

@@ -41,7 +41,7 @@ internal static class Program
                 GroupsCommand.Create(),
                 LockCommand.Create(), HolderCommand.Create(), MapCommand.Create(), CounterCommand.Create(), GossipCommand.Create(),
                 QueueCommand.Create(), MessageCommands.Publish(), MessageCommands.Subscribe(),
-                ShellCommand.Create(),
+                ShellCommand.Create(), Backup.BackupCommand.Create(),
                 RingCommand.Create(), KeysCommand.Create(), UserCommand.Create(), SettingsCommand.Create(), TransferCommand.Create(), RecoverCommand.Create(), BenchCommand.Create(),
                 SimCommand.Create(), ExploreCommand.Create(), ChaosCommand.Create(), ReplayCommand.Create(),
         };

@@ -44,6 +44,15 @@ internal sealed partial class ConnectedClient : QuorateClient
     public override Task ConnectAsync(CancellationToken cancellationToken = default) =>
         ConnectWait.WaitAsync(DefaultGroup.PartitionOf(Name), cancellationToken);
 
+    public override Task<QuorateBackupResult> BackupAsync(
+        Stream destination, IProgress<QuorateBackupProgress>? progress = null, CancellationToken cancellationToken = default)
+    {
+        ArgumentNullException.ThrowIfNull(destination);
+        if (!destination.CanWrite) throw new ArgumentException("The stream is not writable.", nameof(destination));
+        return HasEnded ? Task.FromException<QuorateBackupResult>(Closed())
+            : new BackupRun(_options, Root.Core.Servers.All, destination).RunAsync(progress, cancellationToken);
+    }
+
     public override async ValueTask DisposeAsync()
     {
         await Transactions.DrainAsync().ConfigureAwait(false);

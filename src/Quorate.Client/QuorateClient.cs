@@ -106,6 +106,23 @@ public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposabl
     public virtual Task<TransactionOutcome> GetOutcomeAsync(string transactionId, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
+    /// <summary>Writes a backup of the whole cluster, which keeps serving. <c>quorate restore</c> creates a new cluster from it.</summary>
+    /// <remarks>
+    /// The backup contains every write that was acknowledged before the call, and never part of a transaction. If the call throws, discard
+    /// what it has written. <see cref="QuorateClientOptions.OperationTimeout"/> does not apply.
+    /// </remarks>
+    /// <param name="destination">
+    /// The stream to write to, which stays open. If it can seek and is positioned at its end, a backup that loses a member starts again.
+    /// </param>
+    /// <param name="progress">Receives progress reports, unless it is <see langword="null"/>.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>A description of the backup.</returns>
+    /// <exception cref="QuorateNotAllowedException">The user may not read all names and manage all groups.</exception>
+    /// <exception cref="QuorateUnavailableException">A partition stayed unavailable, or the backup could not start again.</exception>
+    public virtual Task<QuorateBackupResult> BackupAsync(
+        Stream destination, IProgress<QuorateBackupProgress>? progress = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
     /// <summary>Gets the API that creates, lists and deletes partition groups.</summary>
     public virtual QuorateGroups Groups => throw new NotSupportedException();
 

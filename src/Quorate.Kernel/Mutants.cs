@@ -181,6 +181,9 @@ enum Mutant
     SwimReturnsWhileLeaving, SwimAnyIncarnation, SwimSleepCounts, SwimRumoursNeverEnd,
     SwimClientUndefended, SwimStrangerKept, SwimClientOutlivesMember,
 
+    // Taking a backup (docs/design/backup.md)
+    BackupTrustsHold, BackupHoldNeverExpires, BackupFreezesStaleReplica,
+
     // Broadcast trees (src/Quorate.Protocols/Broadcast/README.md, by its rules)
     TreeLifeReused, TreeOldLifeHeard, TreeReachIgnored, TreeDownUntold, TreeUpUntold, TreeUnsentForgotten, TreeDownStaysAsked,
     TreeAsksOneOnly, TreeGoneUnsaid, TreeDoublesKept, TreeSourceForgone, TreeSendsToAll, TreeEarlyPassesGap, TreeMissedUnsaid,

@@ -1,38 +1,22 @@
 namespace Quorate.Primitives;
 
 /// <summary>
-/// Interleaves the snapshot slices of the tree and the row store. The store's slices begin with <see cref="RowStore.SliceMark"/>, which is
+/// Writes and restores snapshots of the tree and the row store. The store's slices begin with <see cref="RowStore.SliceMark"/>, which is
 /// never the number of a tree row.
 /// </summary>
 internal sealed partial class PartitionStateMachine
 {
-    /// <summary>Once the row store's preimages reach this size, they are written before the tree's next slice.</summary>
-    private const int MaxAhead = 256 * 1024;
-
-    private bool _treeWritten;
+    private FrozenState? _snapshot;
 
     public void BeginSnapshot(ByteWriter firstSlice)
     {
-        _treeWritten = false;
-        tree.BeginSnapshot(firstSlice);
-        Store.BeginSnapshot();
+        AbandonSnapshot();
+        _snapshot = new FrozenState(tree, Store, firstSlice);
     }
 
-    public bool WriteSnapshotSlice(int bytes, ByteWriter into)
-    {
-        if (!_treeWritten && Store.AheadBytes < MaxAhead)
-        {
-            _treeWritten = tree.WriteSnapshotSlice(bytes, into);
-            return _treeWritten && !Store.IsSnapshotting;
-        }
-        return Store.WriteSnapshotSlice(bytes, into) && _treeWritten;
-    }
+    public bool WriteSnapshotSlice(int bytes, ByteWriter into) => _snapshot!.WriteSlice(bytes, into);
 
-    public void AbandonSnapshot()
-    {
-        tree.AbandonSnapshot();
-        Store.AbandonSnapshot();
-    }
+    public void AbandonSnapshot() => _snapshot?.Abandon();
 
     public void BeginRestore()
     {

@@ -23,6 +23,12 @@ internal sealed partial class Member
     /// <summary>Gets the lookups of locks in other partitions, or <see langword="null"/> where groups cannot exist.</summary>
     public Fencing.FenceLookups? Fences => Root.Fences;
 
+    /// <summary>Gets the holds with which backups delay the decisions of transactions.</summary>
+    public Groups.DecisionHold Hold => field ??= new(this);
+
+    /// <summary>Finds this member's replica of a partition. The root is partition 0.</summary>
+    public Partition? FindPartition(int number) => Root.PartitionOf(number);
+
     public PeerLoads Loads => Root.Loads;
 
     /// <summary>Gets the level of replicated rules that this member may use.</summary>

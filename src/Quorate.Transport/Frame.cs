@@ -53,6 +53,9 @@ internal enum FrameKind : byte
 
     /// <summary>Questions and answers about the floor of a lock, for fences in other partitions. Older releases ignore it.</summary>
     Fences = 24,
+
+    /// <summary>Starts, acknowledges or releases a backup's hold. It is sent only to members that announced rules level V7.</summary>
+    DecisionHold = 27,
 }
 
 /// <summary>The result of parsing a frame.</summary>

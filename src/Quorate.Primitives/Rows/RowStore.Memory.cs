@@ -11,7 +11,7 @@ internal sealed partial class RowStore : IMeasuredState
     public MemoryUse Memory => _rows.Memory;
 
     /// <summary>A snapshot in progress remembers rows by their numbers, so no row is renumbered until it is complete.</summary>
-    public bool Compact() => _rows.Compact() || (!_snapshotting && _rows.Shrink());
+    public bool Compact() => _rows.Compact() || (_frozen.Count == 0 && _rows.Shrink());
 
     public void TrimBuffers(int max)
     {

@@ -7,61 +7,22 @@ namespace Quorate.Primitives;
 /// Rows are written with full keys and restored in any order. The store's slices begin with <see cref="SliceMark"/>, where the tree's have
 /// a row number; an empty store writes none.
 /// </summary>
-internal sealed partial class RowStore
+internal sealed partial class RowStore : IEncodedRows
 {
     internal const int SliceMark = -1;
     private const int RowBytes = 41;
-    private readonly SnapshotPreimages _ahead = new();
-    private readonly SnapshotCursor _cursor = new();
-    private int _frozenCount;
-    private ulong _frozenDigest;
-    private bool _snapshotting, _headerWritten;
+    private readonly List<FrozenRows> _frozen = [];
 
     /// <summary>Gets the approximate size of a snapshot.</summary>
     internal long EncodedBytes => _rows.Count == 0 ? 0 : (long)_rows.Count * RowBytes + _rows.Bytes + 64;
 
-    /// <summary>Gets the size of the preimages that are not in a slice yet.</summary>
-    internal long AheadBytes => _ahead.Length;
+    /// <summary>Gets the number of cross-partition commits that were applied while any view was frozen (backup.md §2).</summary>
+    internal long DecisionsWhileFrozen { get; private set; }
 
-    internal bool IsSnapshotting => _snapshotting;
+    /// <summary>Returns a view of the rows as they are now.</summary>
+    internal FrozenRows Freeze() => new(this, _rows.Limit, _frozen);
 
-    internal void BeginSnapshot()
-    {
-        AbandonSnapshot();
-        if (_rows.Count == 0) return;
-        _snapshotting = true;
-        _headerWritten = false;
-        (_frozenCount, _frozenDigest) = (_rows.Count, _digest);
-        _cursor.Begin(_rows.Limit);
-    }
-
-    /// <summary>Appends about the specified number of bytes of the snapshot. Returns true when it is complete.</summary>
-    internal bool WriteSnapshotSlice(int bytes, ByteWriter into)
-    {
-        int start = into.Length;
-        into.Int32(SliceMark);
-        into.Int32(0);
-        if (!_headerWritten)
-        {
-            into.UInt64(_frozenDigest);
-            into.Int32(_frozenCount);
-            _headerWritten = true;
-        }
-        int rows = into.Length;
-        bool isLevel = _ahead.MoveTo(into);
-        // The header does not count towards the size, so that each slice makes progress.
-        while (isLevel && into.Length - rows < bytes && _cursor.TakeNext() is not 0 and var row)
-            if (_rows.IsInUse(row)) Encode(row, into);
-        into.PatchInt32(start + 4, into.Length - start - 8);
-        _snapshotting = !_cursor.IsAtEnd;
-        return !_snapshotting;
-    }
-
-    internal void AbandonSnapshot()
-    {
-        _snapshotting = false;
-        _ahead.Clear();
-    }
+    bool IEncodedRows.IsInUse(int row) => _rows.IsInUse(row);
 
     /// <summary>Called before a row is changed or deleted.</summary>
     private void BeforeChange(int row)
@@ -70,7 +31,7 @@ internal sealed partial class RowStore
 #if MUTANTS
         if (Mutants.On(Mutant.SpaceRowEncodedLate)) return;
 #endif
-        if (_snapshotting && _cursor.Settle(row)) Encode(row, _ahead.NextRow());
+        for (int i = 0; i < _frozen.Count; i++) _frozen[i].BeforeChange(row);
     }
 
     private void CreatedDuringSnapshot(int row)
@@ -78,10 +39,12 @@ internal sealed partial class RowStore
 #if MUTANTS
         if (Mutants.On(Mutant.SpaceBornRowEncoded)) return;
 #endif
-        if (_snapshotting) _cursor.Settle(row);
+        if (_frozen.Count == 0) return;
+        foreach (var view in _frozen) view.OnCreated(row);
+        if (Transactions.Decisions.IsUnfinishedCommit(_rows.Key(row), _rows.Value(row))) DecisionsWhileFrozen++;
     }
 
-    private void Encode(int row, ByteWriter into)
+    public void Encode(int row, ByteWriter into)
     {
         ref var r = ref _rows[row];
         into.Sized(_rows.Key(row));
@@ -103,7 +66,7 @@ internal sealed partial class RowStore
 
     internal void BeginRestore()
     {
-        AbandonSnapshot();
+        while (_frozen.Count > 0) _frozen[^1].Abandon();
         ResetPending();
         if (_bucketWatcher is not null) NotifyBucketWatcher();
         _rows.Clear();
@@ -112,7 +75,7 @@ internal sealed partial class RowStore
         _restoreBegun = _restoreBad = _restoredBuckets = false;
     }
 
-    /// <summary>Restores a slice of <see cref="WriteSnapshotSlice"/>, without its mark and its length.</summary>
+    /// <summary>Restores a slice of <see cref="FrozenState.WriteSlice"/>, without its mark and its length.</summary>
     internal bool RestoreSlice(ReadOnlySpan<byte> slice)
     {
         var r = new ByteReader(slice);

@@ -251,6 +251,11 @@ internal sealed class Decisions(TransactionParts parts)
     /// <summary>Gets the partitions that have not finished a decision, as Int32 values.</summary>
     public static ReadOnlySpan<byte> UnfinishedIn(ReadOnlySpan<byte> value) => IsCommitted(value) ? value[1..] : default;
 
+    /// <summary>Determines whether a row, given by its full key, commits a transaction that other partitions must finish.</summary>
+    public static bool IsUnfinishedCommit(ReadOnlySpan<byte> fullKey, ReadOnlySpan<byte> value) =>
+        RowKeys.TrySplit(fullKey, out var kind, out _, out var key) && kind == PrimitiveKind.Transaction && key is [Decision, ..]
+        && !UnfinishedIn(value).IsEmpty;
+
     private static bool IsCommitted(ReadOnlySpan<byte> value) =>
         value is [(byte)StoredOutcome.Committed or (byte)StoredOutcome.CommittedAndQueried, ..];
 

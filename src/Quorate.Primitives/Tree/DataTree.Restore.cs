@@ -12,7 +12,7 @@ internal sealed partial class DataTree
 
     public void BeginRestore()
     {
-        AbandonSnapshot();
+        while (_frozen.Count > 0) _frozen[^1].Abandon();
         ResetPending();
         _endingCount = _ended = 0;
         _buckets?.Clear();

@@ -5,21 +5,26 @@ namespace Quorate.Primitives.Tree;
 /// encoded or created later. A row is encoded just before its first change or deletion. Rows carry their own and their parents' numbers; a
 /// restore rebuilds sibling links, index and digest.
 /// </summary>
-internal sealed partial class DataTree
+internal sealed partial class DataTree : IEncodedRows
 {
     private const uint SnapshotMark = 0x31_54_44_51;   // QDT1
     private const int SnapshotRowBytes = 41;
     private const int SnapshotSideBytes = 44;
-    private readonly SnapshotPreimages _ahead = new();
-    private readonly SnapshotCursor _cursor = new();
-    private bool _snapshotting;
+    private readonly List<FrozenRows> _frozen = [];
+    private FrozenRows? _snapshot;
+
+    /// <summary>Gets whether any node has an access list other than the open one and the world-readable one.</summary>
+    public bool HasCustomAccessLists => _access.Count > AccessLists.ReadOnly;
 
     public void BeginSnapshot(ByteWriter firstSlice)
     {
         AbandonSnapshot();
-        _snapshotting = true;
-        _cursor.Begin(_rows.Limit);
+        _snapshot = Freeze(firstSlice);
+    }
 
+    /// <summary>Writes everything but the nodes, and returns a view of the nodes as they are now.</summary>
+    public FrozenRows Freeze(ByteWriter firstSlice)
+    {
         firstSlice.UInt32(SnapshotMark);
         firstSlice.UInt64(_digest);
         firstSlice.Int32(_nodes);
@@ -35,24 +40,14 @@ internal sealed partial class DataTree
             lists++;
         }
         firstSlice.PatchInt32(at, lists);
+        return new FrozenRows(this, _rows.Limit, _frozen);
     }
 
-    public bool WriteSnapshotSlice(int bytes, ByteWriter into)
-    {
-        int start = into.Length;
-        if (!_ahead.MoveTo(into)) return false;
-        if (!_snapshotting) return true;
-        while (into.Length - start < bytes && _cursor.TakeNext() is not 0 and var node)
-            if (_rows.IsCovered(node) && _rows[node].Access != NodeRow.FreeMark) Encode(node, into);
-        _snapshotting = !_cursor.IsAtEnd;
-        return !_snapshotting;
-    }
+    public bool WriteSnapshotSlice(int bytes, ByteWriter into) => _snapshot?.Write(bytes, into) ?? true;
 
-    public void AbandonSnapshot()
-    {
-        _snapshotting = false;
-        _ahead.Clear();
-    }
+    public void AbandonSnapshot() => _snapshot?.Abandon();
+
+    bool IEncodedRows.IsInUse(int row) => _rows.IsCovered(row) && _rows[row].Access != NodeRow.FreeMark;
 
     /// <summary>Called before every change or deletion of a row.</summary>
     private void BeforeChange(int node)
@@ -61,7 +56,7 @@ internal sealed partial class DataTree
 #if MUTANTS
         if (Mutants.On(Mutant.RowEncodedLate)) return;
 #endif
-        if (_snapshotting && _cursor.Settle(node)) Encode(node, _ahead.NextRow());
+        for (int i = 0; i < _frozen.Count; i++) _frozen[i].BeforeChange(node);
     }
 
     private void CreatedDuringSnapshot(int node)
@@ -69,10 +64,10 @@ internal sealed partial class DataTree
 #if MUTANTS
         if (Mutants.On(Mutant.BornRowEncoded)) return;
 #endif
-        if (_snapshotting) _cursor.Settle(node);
+        for (int i = 0; i < _frozen.Count; i++) _frozen[i].OnCreated(node);
     }
 
-    private void Encode(int node, ByteWriter into)
+    void IEncodedRows.Encode(int node, ByteWriter into)
     {
         ref var row = ref _rows[node];
         into.Int32(node);

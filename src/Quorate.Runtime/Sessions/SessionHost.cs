@@ -157,6 +157,9 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public long WindowBytes => _window.Bytes;
     public (int Last, int Least, int Most) ProposalBytes => _proposals.Sizes;
 
+    /// <summary>Gets the number of this member's oldest request that is not applied, and the number of its next request.</summary>
+    public (long First, long Next) UnappliedRequests => (_window.FirstNumber, _window.NextNumber);
+
     /// <summary>Returns the applied index that a member last reported, and when it was last heard from.</summary>
     public (long Applied, long HeardAt) ReportOf(ReplicaId member) => _streams[member] is { } s ? (s.Applied, s.LastContact) : (0, 0);
 

@@ -160,6 +160,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         if (_groups is { All.Count: > 0 }) _member!.StaleDirectories.HoldsPartitions = true;
         Fences?.Poll(now);
         _member!.Health.Poll(now);
+        _member.Hold.Poll(now);
         if (_peers is { HasBegun: false }) BeginWatching(now);
         _peers?.Poll(now);
         _messages?.Poll(now);
@@ -209,6 +210,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         FrameKind.Losses => _groups is null || _groups.Losses.OnFrame(now, from.Id, body),
         FrameKind.Convergent => _groups?.Gossip is not { } gossip || gossip.OnFrame(from.Id, body),
         FrameKind.Fences => Fences is null || Fences.OnFrame(now, from.Id, body),
+        FrameKind.DecisionHold => _groups is null || _member!.Hold.OnFrame(from.Id, body),
         FrameKind.Load => _loads!.OnFrame(from, body, Partition.Status.Commit),
         FrameKind.Peers => _peers is null || _peers.OnFrame(now, from, body),
         FrameKind.Messages => _messages is null || _messages.OnFrame(from.Id, body),

@@ -6,7 +6,7 @@ namespace Quorate.Runtime.Sessions;
 /// </summary>
 internal static class StateSnapshots
 {
-    private const byte HostSlice = 1, MachineSlice = 2;
+    public const byte HostSlice = 1, MachineSlice = 2;
 
     /// <summary>The number of sessions that one step of a restore reads, which takes about a millisecond.</summary>
     public const int SessionsPerStep = 2_000;
@@ -16,14 +16,20 @@ internal static class StateSnapshots
     /// <summary>Starts a snapshot and writes its first two slices, which hold everything but the rows.</summary>
     public static void WriteFirst(SessionHost sessions, ByteWriter host, ByteWriter machine)
     {
+        WriteHost(sessions, host);
+        machine.Clear();
+        machine.Byte(MachineSlice);
+        sessions.Machine.BeginSnapshot(machine);
+    }
+
+    /// <summary>Writes the slice with the configuration and the session table.</summary>
+    public static void WriteHost(SessionHost sessions, ByteWriter host)
+    {
         host.Clear();
         host.Byte(HostSlice);
         host.Int64(sessions.ConfigurationIndex);
         host.Sized(sessions.Configuration.Encode());
         sessions.Table.WriteTo(host);
-        machine.Clear();
-        machine.Byte(MachineSlice);
-        sessions.Machine.BeginSnapshot(machine);
     }
 
     /// <summary>Writes the next rows. Returns true if they were the last.</summary>

@@ -14,6 +14,7 @@ using Quorate.Simulation.Network;
 using Quorate.Simulation.Time;
 using Quorate.Storage;
 using Quorate.Typed;
+using Quorate.Typed.Backup;
 using Quorate.Typed.Gossip;
 using Quorate.Wire;
 using Quorate.ZooKeeper;
@@ -143,6 +144,7 @@ internal sealed class SimMember : SimMachine, IFrontendFactory, IApplyObserver
         _shares = frontend.Shares;
         return new ClientPort(frontend, sessions, (TypedFrames.Magic.ToArray(), typed),
             (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
+            (BackupWire.Magic.ToArray(), new BackupFrontend(member, typed.Gate, frontend.Shares)),
             (GossipWire.Magic.ToArray(), new GossipFrontend(member, typed.Gate, frontend.Shares)));
     }
 

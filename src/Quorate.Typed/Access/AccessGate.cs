@@ -58,10 +58,11 @@ internal sealed class AccessGate
 
     /// <summary>
     /// Checks whether a request gets a line in the audit log. Every write does. A refused HTTP read does too, because HTTP has no login
-    /// whose failure could be logged.
+    /// whose failure could be logged. So does a backup, which reads everything.
     /// </summary>
     public static bool IsAudited(in ClientRequest request, bool isRefused) =>
-        (request.Operation?.Writes ?? request.Path == RequestPath.Command) || (isRefused && request.Path == RequestPath.Http);
+        (request.Operation?.Writes ?? request.Path == RequestPath.Command) || (isRefused && request.Path == RequestPath.Http)
+        || request.Path == RequestPath.Backup;
 
     internal void Forget(ClientAccess access)
     {

@@ -22,6 +22,9 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
 
     public bool IsAuthenticated => _user is not null;
 
+    /// <summary>Whether the client has logged in with a password or a certificate.</summary>
+    public bool HasProvedIdentity => _user is { Proof: not Proof.None };
+
     /// <summary>Whether some answers to this user must not contain stored values (<see cref="MayRead"/>).</summary>
     public bool WritesUnreadNames => _user is { Rights.WritesUnreadNames: true };
 

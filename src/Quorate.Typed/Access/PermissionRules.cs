@@ -60,6 +60,8 @@ internal static class PermissionRules
             Permission.ReadOrHold => Unless(rights, Right.Read | Right.Hold, "read", request),
             Permission.ReadOrWrite => Unless(rights, Right.Read | Right.Write, "read or write", request),
             Permission.ReadAndWrite => Unless(rights, Right.Write, "write", request) ?? Unless(rights, Right.Read, "read", request),
+            Permission.ReadAndManageAll => rights.Allows(Right.Read, []) && rights.Allows(Right.Manage, []) ? null
+                : "read all names and manage all groups",
             Permission.SomeData => rights.UsesSomeData ? null
                 : "read or write any name, which a transaction requires if it has an id or spans partitions",
             Permission.ByTopicRole => Missing(rights, request, RoleOf(request) == TopicRole.Answerer ? Permission.Write : Permission.Read),

@@ -43,6 +43,8 @@ internal sealed class ClusterView(Member member, IEventLog eventLog) : ICluster
 
     public RulesMonitor Rules => member.Rules;
 
+    public Runtime.Groups.DecisionHold? Hold => member.Hold;
+
     public FenceLookups? Fences => member.Fences;
 
     public bool HasLock(ReadOnlySpan<byte> fenceName) => FenceName.GroupOf(fenceName).IsEmpty;

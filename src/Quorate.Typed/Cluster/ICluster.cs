@@ -26,6 +26,9 @@ internal interface ICluster
     /// <summary>Gets the level of replicated rules that this member may use.</summary>
     RulesMonitor Rules { get; }
 
+    /// <summary>Gets the holds that delay decisions during a backup. Only the root has them.</summary>
+    Runtime.Groups.DecisionHold? Hold => null;
+
     /// <summary>Gets the keys that this frontend's partition holds, if its group is partitioned by key.</summary>
     KeyShare Keys => default;
 

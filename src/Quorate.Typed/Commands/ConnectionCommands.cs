@@ -72,6 +72,11 @@ internal sealed class ConnectionCommands(TypedConnection client)
             client.RefuseFrame(ClientFrame.Command, number, refusal.Code, refusal.Reason);
             return true;
         }
+        if (TransactionLog.DecidesForPartitions(command) && client.Frontend.Cluster.Hold?.TryPass() == false)
+        {
+            client.LockWaits.AddHeldDecision(number);
+            return true;
+        }
         client.Access.AuditAccepted(asked);
         if (releases || client.Access.WritesUnreadNames) TrackIfWriteOnly(number, asked);
         if (command.Level >= RulesLevel.V1 && client.Access.HoldsAsReader(asked))

@@ -80,6 +80,9 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
     /// <summary>Returns the group's replica, or null if this member knows no such group or has closed it.</summary>
     public ConvergentCore? Find(string group) => _groups.GetValueOrDefault(group)?.Core;
 
+    /// <summary>Returns the group's replica, unless the name now belongs to a group with another epoch.</summary>
+    public ConvergentCore? Find(string group, uint epoch) => _groups.GetValueOrDefault(group)?.Epoch == epoch ? Find(group) : null;
+
     public bool IsCaughtUp(string group) => _groups.GetValueOrDefault(group) is { Core: null or { IsCaughtUp: true } };
 
     public bool HoldsUnsharedData(string group) => Find(group) is { HoldsUnsharedData: true };

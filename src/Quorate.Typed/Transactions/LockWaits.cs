@@ -23,7 +23,7 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
     private bool _isRegistered;
 
     /// <summary>A waiting request.</summary>
-    /// <param name="Key">The full key of the row.</param>
+    /// <param name="Key">The full key of the row. It is empty for a decision that waits for a backup's hold.</param>
     /// <param name="Lock">The holder of the lock, as returned by <see cref="RowStore.LockOf"/>.</param>
     /// <param name="Since">The start of the wait, in monotonic microseconds.</param>
     /// <param name="Command">The command number, or 0 for a read.</param>
@@ -34,8 +34,14 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
         public int Bytes => EntryBytes + Key.Length + Read.Length;
     }
 
-    /// <summary>Gets the time at which the oldest request times out.</summary>
-    public long Deadline => _entries.Count == 0 ? Instant.Never : _entries.Min(static l => l.Since) + MaxWaitMicros;
+    /// <summary>Gets the time at which the oldest request times out, or a hold expires.</summary>
+    public long Deadline => _entries.Count == 0 ? Instant.Never : _entries.Min(DeadlineOf);
+
+    private long DeadlineOf(Entry entry) =>
+        Math.Min(entry.Since + MaxWaitMicros, entry.Key.Length == 0 ? client.Frontend.Cluster.Hold!.Until : Instant.Never);
+
+    /// <summary>Keeps a decision until no backup holds decisions any longer (backup.md §3).</summary>
+    public void AddHeldDecision(long number) => AddCommand([], number);
 
     public void AddCommand(ReadOnlySpan<byte> key, long number) => Add(key, number, default, client.Sessions.Now.Micros, long.MaxValue);
 
@@ -45,7 +51,7 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
     private void Add(ReadOnlySpan<byte> key, long command, ReadOnlySpan<byte> read, long since, long firstVersion)
     {
         long version = Math.Min(firstVersion, client.Sessions.LastZxid);
-        var entry = new Entry(key.ToArray(), client.Frontend.Store.LockOf(key), since, command, read.ToArray(), version);
+        var entry = new Entry(key.ToArray(), key.IsEmpty ? 0 : client.Frontend.Store.LockOf(key), since, command, read.ToArray(), version);
         if (client.Charges.LockBytes + entry.Bytes > MaxBytes || !client.Charges.ChargeWaiting(entry.Bytes))
         {
             Refuse(entry, AnswerCode.Busy, ClientMemory.InputFull);
@@ -73,7 +79,7 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
         {
             if (!client.IsOpen) return;
             if (now - entry.Since >= MaxWaitMicros) RefuseTimedOut(entry);
-            else if (client.Frontend.Store.LockOf(entry.Key) == entry.Lock && entry.Lock != 0 && !BlocksWindow(entry)) Keep(entry);
+            else if (IsBlocked(entry)) Keep(entry);
             else if (entry.Command != 0) client.RefuseFrame(ClientFrame.Command, entry.Command, AnswerCode.Locked, "");
             else if (client.AcceptsFrames) reads.Answer(entry.Read, entry.Since, entry.Version);
             else Refuse(entry, AnswerCode.Busy, "this client has not read its earlier responses");
@@ -82,6 +88,9 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
         client.FlushOutput();
         if (_entries.Count == 0) Clear();
     }
+
+    private bool IsBlocked(in Entry entry) => entry.Key.Length == 0 ? client.Frontend.Cluster.Hold!.IsActive
+        : client.Frontend.Store.LockOf(entry.Key) == entry.Lock && entry.Lock != 0 && !BlocksWindow(entry);
 
     /// <summary>
     /// Determines whether a command that waits for its turn must be sent again under a new number. The client could otherwise run out of

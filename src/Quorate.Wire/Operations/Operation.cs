@@ -15,6 +15,9 @@ internal enum RequestPath : byte
     /// <summary>A <see cref="GossipFrame"/>, which is the operation code. One row covers every kind of primitive.</summary>
     Gossip,
 
+    /// <summary>A backup connection. The row of <see cref="BackupFrame.Hello"/> covers all of its requests.</summary>
+    Backup,
+
     /// <summary>A request for an <see cref="Operation.Route"/>. The operation code is an <see cref="HttpVerb"/>.</summary>
     Http,
 }
@@ -46,6 +49,9 @@ internal enum Permission : byte
 
     /// <summary>A client that may take from a queue or arrive at a barrier must see it in order to wait.</summary>
     ReadOrWrite,
+
+    /// <summary>Reading every name and managing every group. A backup needs both, because it also bypasses znode ACLs.</summary>
+    ReadAndManageAll,
 
     /// <summary>A write whose answer is the stored value.</summary>
     ReadAndWrite,

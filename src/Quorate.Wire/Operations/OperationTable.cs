@@ -67,6 +67,7 @@ internal static class OperationTable
             Of(Peers, PeerRecord.Kind);
             Of(Messages, MessageLimits.Kind);
             Gossip();
+            _rows.Add(new(RequestPath.Backup, default, (byte)BackupFrame.Hello, "backup", Permission.ReadAndManageAll, default, None));
             HttpMonitoring();
             HttpData();
             HttpAdministration();

@@ -136,4 +136,14 @@ internal static class TransactionLog
     public const byte ByReader = 0x80;
 
     public static ReadOnlySpan<byte> Key => "transactions"u8;
+
+    /// <summary>Determines whether a client's command is a Decide that names partitions other than the root.</summary>
+    public static bool DecidesForPartitions(in PrimitiveRequest command)
+    {
+        if (command is not { Kind: PrimitiveKind.Transaction, Operation: (byte)TransactionOperation.Decide }) return false;
+        var r = new ByteReader(command.Arguments);
+        TransactionId.Read(ref r);
+        r.Bool();
+        return r.Int32() > 0;
+    }
 }

@@ -7,6 +7,7 @@ using Quorate.Runtime.Membership;
 using Quorate.Runtime.Sessions;
 using Quorate.Storage;
 using Quorate.Typed;
+using Quorate.Typed.Backup;
 using Quorate.Typed.Gossip;
 using Quorate.Wire;
 using Quorate.ZooKeeper;
@@ -63,6 +64,7 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
         return new ClientPort(Frontend, sessions, (TypedFrames.Magic.ToArray(), typed),
             (HttpAddressPort.Magic.ToArray(), new HttpAddressPort(member)),
             (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
+            (BackupWire.Magic.ToArray(), new BackupFrontend(member, _gate, Frontend.Shares)),
             (GossipWire.Magic.ToArray(), new GossipFrontend(member, _gate, Frontend.Shares)),
             (TypedFrames.MultiplexMagic.ToArray(), new MultiplexPort(member, typed, Frontend.Shares)));
     }

@@ -90,14 +90,16 @@ public class MemoryTests
         var partition = new Partition();
         Change(DataAction.Set, 4_000);
         Change(DataAction.Remove, 3_000);
-        var (space, restored, slice) = (partition.Leader.Store, new RowStore(), new ByteWriter());
-        space.BeginSnapshot();
+        var (space, restored, slice) = (partition.Leader, new PartitionStateMachine(), new ByteWriter());
+        space.BeginSnapshot(slice);
         restored.BeginRestore();
+        Assert.True(restored.RestoreSlice(slice.Written));
+        slice.Clear();
         for (bool isLast = false; !isLast; slice.Clear())
         {
             isLast = space.WriteSnapshotSlice(1_000, slice);
-            Assert.True(restored.RestoreSlice(slice.Written[8..]));
-            Assert.Equal(isLast, space.Compact());
+            Assert.True(restored.RestoreSlice(slice.Written));
+            Assert.Equal(isLast, space.Store.Compact());
         }
         Assert.True(restored.EndRestore());
         Assert.Equal(space.Digest, restored.Digest);

@@ -10,6 +10,7 @@ using Quorate.Simulation;
 using Quorate.Storage;
 using Quorate.Transport;
 using Quorate.Transport.Sockets;
+using Quorate.Typed.Backup;
 using Quorate.Typed.Gossip;
 using Quorate.Wire;
 using Quorate.ZooKeeper;
@@ -164,6 +165,7 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
     public Member Member { get; }
     public List<(FrameKind Kind, byte[] Body)> Received { get; } = [];
     public ClientMemory ClientMemory => _shares!.Memory;
+    public BackupFrontend Backups { get; private set; } = null!;
     public Door Peers => _peers;
     public Door Clients => _clients;
 
@@ -208,6 +210,7 @@ internal sealed class FuzzedMember : INetwork, IEventLog, IRandomSource, IFronte
         List<(byte[], IFrontend)> others =
         [
             (TypedFrames.Magic.ToArray(), typed), (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
+            (BackupWire.Magic.ToArray(), Backups = new BackupFrontend(member, typed.Gate, face.Shares)),
             (GossipWire.Magic.ToArray(), new GossipFrontend(member, typed.Gate, face.Shares)),
         ];
         if (!_settings.OldMembers.Contains(member.Options.Self.Value))

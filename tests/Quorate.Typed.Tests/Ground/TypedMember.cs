@@ -9,6 +9,7 @@ using Quorate.Runtime.Sessions;
 using Quorate.Runtime.Tests.Harness;
 using Quorate.Simulation;
 using Quorate.Storage;
+using Quorate.Typed.Backup;
 using Quorate.Typed.Gossip;
 using Quorate.Wire;
 using Quorate.ZooKeeper;
@@ -131,6 +132,7 @@ internal sealed class TypedMember : IResident, INetwork, IEventLog, IRandomSourc
         };
         return new ClientPort(ZooKeeper, sessions, (TypedFrames.Magic.ToArray(), Face),
             (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
+            (BackupWire.Magic.ToArray(), new BackupFrontend(member, _gate, ZooKeeper.Shares)),
             (GossipWire.Magic.ToArray(), new GossipFrontend(member, _gate, ZooKeeper.Shares)));
     }
 

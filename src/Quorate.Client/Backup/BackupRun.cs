@@ -1,0 +1,60 @@
+using System.Diagnostics;
+
+namespace Quorate.Client;
+
+/// <summary>Takes one backup, and starts it again after failures for as long as that can help (backup.md §6).</summary>
+internal sealed class BackupRun(QuorateClientOptions options, IEnumerable<string> servers, Stream destination)
+{
+    private const int MaxRewinds = 5, RetryMillis = 500;
+
+    /// <summary>How long a partition may be unavailable, in session timeouts.</summary>
+    private const int OutageTimeouts = 3;
+
+    private readonly HashSet<string> _servers = [.. servers];
+    private readonly long? _start = destination.CanSeek && destination.Position == destination.Length ? destination.Position : null;
+    private bool _hasConnected;
+
+    public async Task<QuorateBackupResult> RunAsync(IProgress<QuorateBackupProgress>? progress, CancellationToken cancellationToken)
+    {
+        var outage = Stopwatch.StartNew();
+        for (int rewinds = 0; ;)
+        {
+            var writer = new BackupWriter(destination);
+            try
+            {
+                return await AttemptAsync(writer, progress, cancellationToken).ConfigureAwait(false);
+            }
+            catch (QuorateUnavailableException failure) when (writer.BytesWritten == 0)
+            {
+                if (outage.Elapsed > options.SessionTimeout * (_hasConnected ? OutageTimeouts : 1))
+                    throw Failed(failure, "Check the addresses and the status of the cluster.");
+            }
+            catch (QuorateUnavailableException failure)
+            {
+                if (_start is not { } start || ++rewinds > MaxRewinds) throw Failed(failure, "Discard the output, and try again.");
+                destination.SetLength(start);
+                destination.Position = start;
+                outage.Restart();
+            }
+            await Task.Delay(RetryMillis, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private async Task<QuorateBackupResult> AttemptAsync(
+        BackupWriter writer, IProgress<QuorateBackupProgress>? progress, CancellationToken cancellationToken)
+    {
+        var links = new BackupLinks(options);
+        await using (links.ConfigureAwait(false))
+        {
+            await links.OpenAsync(_servers, cancellationToken).ConfigureAwait(false);
+            _hasConnected = true;
+            _servers.UnionWith(links.All.Select(static link => link.Address)); // the only configured member may be the one that fails
+            var started = DateTimeOffset.UtcNow;
+            var plan = await BackupPlan.FreezeAsync(links, cancellationToken).ConfigureAwait(false);
+            return await new BackupDownload(links, plan, writer, progress).RunAsync(started, cancellationToken).ConfigureAwait(false);
+        }
+    }
+
+    private static QuorateUnavailableException Failed(Exception cause, string advice) =>
+        new($"The backup failed: {cause.Message}. {advice}", cause);
+}
