@@ -290,6 +290,38 @@ public abstract class QuorateGroup
     /// <param name="name">The name of the instance.</param>
     public virtual QuorateCustom GetCustom(string kind, string name) => throw new NotSupportedException();
 
+    /// <summary>Lists the primitives that store data and that the user may read, ordered by kind and then by name.</summary>
+    /// <remarks>The list is read in pages and is not a snapshot. An empty map or a free lock stores nothing, and is not listed.</remarks>
+    /// <param name="prefix">The prefix of the names to list.</param>
+    /// <param name="kind">The kind to list, or <see langword="null"/> for all kinds.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    public virtual IAsyncEnumerable<PrimitiveInfo> ListPrimitivesAsync(
+        string prefix = "", QuoratePrimitiveKind? kind = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Lists the holders and then the waiters of a lock, a reader-writer lock, a semaphore or an election.</summary>
+    /// <remarks>Waiters are listed in order of arrival. A long list is read in pages and is not a snapshot.</remarks>
+    /// <param name="kind">The kind of the primitive.</param>
+    /// <param name="name">The name of the primitive.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <exception cref="ArgumentException">This kind of primitive has no holders.</exception>
+    public virtual IAsyncEnumerable<LockRequestInfo> ListLockRequestsAsync(
+        QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Deletes all data of a primitive, including the dead letters of a work queue. A log keeps its last position.</summary>
+    /// <remarks>A large primitive is deleted in several steps. If the call fails, some entries may remain; call it again.</remarks>
+    /// <param name="kind">The kind of the primitive.</param>
+    /// <param name="name">The name of the primitive.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="false"/> if there was nothing to delete.</returns>
+    /// <exception cref="InvalidOperationException">
+    /// The primitive is a lock, semaphore, election or barrier that has holders or waiters, or an id generator, which would repeat its ids.
+    /// </exception>
+    public virtual Task<bool> DeletePrimitiveAsync(
+        QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
     /// <summary>
     /// Runs a callback as an optimistic transaction, and commits its writes atomically. If any data that the callback read has changed
     /// before the commit, the callback runs again.

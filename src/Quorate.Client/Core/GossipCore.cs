@@ -12,7 +12,7 @@ internal abstract class GossipCall(GossipFrame kind, byte[] arguments)
     /// Gets whether the request may be sent again after its answer was lost. A write may not: its first copy could outlive the second one,
     /// and undo later writes.
     /// </summary>
-    public bool MayRepeat => kind is GossipFrame.Read or GossipFrame.List or GossipFrame.Watch;
+    public bool MayRepeat => kind is GossipFrame.Read or GossipFrame.List or GossipFrame.Watch or GossipFrame.Inventory;
 
     internal bool IsCanceled { get; set; }
 
@@ -47,6 +47,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
     private long _now, _id, _handshakeDeadline;
     private long _clockRequestedAt = Instant.Never;
     private ulong _cluster;
+    private RulesLevel _memberLevel;
 
     /// <summary>The member's last reported time, and the local time of its arrival. Null if the member has no write deadlines.</summary>
     private (long Member, long Local)? _clock;
@@ -159,8 +160,19 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         {
             var call = _unsent.First().Value;
             if (!call.MayRepeat && _clock is { } clock && _now - clock.Local > ResponseTimeout) RequestClock(); // clocks drift apart
+            else if (call.Kind > GossipFrame.Watch && _memberLevel < RulesLevel.V7) RefuseAsUnsupported(call);
             else Send(call);
         }
+    }
+
+    /// <summary>Refuses a request in place of an older member, which would close the connection and so fail the other calls.</summary>
+    private void RefuseAsUnsupported(GossipCall call)
+    {
+        _unsent.Remove(call.Id);
+        var w = new ByteWriter();
+        w.Text($"The member {_dialer.Server} runs a release that does not support this request. Upgrade all members.");
+        var reason = new ByteReader(w.Written);
+        call.OnReply(AnswerCode.Invalid, ref reason);
     }
 
     private void RequestClock()
@@ -214,6 +226,7 @@ internal sealed class GossipCore(INetwork network, ClientSettings settings, stri
         string reason = r.Text();
         ulong cluster = ClusterIds.Read(ref r);
         _clock = r.Remaining >= sizeof(long) ? (r.Int64(), _now) : null;
+        _memberLevel = r.AtEnd ? RulesLevel.Initial : (RulesLevel)r.Byte();
         var identity = settings.Identity;
 
         // Without a quorum the root cannot learn the cluster. The first member that serves this group then decides.

@@ -52,6 +52,18 @@ internal sealed partial class ConnectedClient
 
     public override QuorateCustom GetCustom(string kind, string name) => DefaultGroup.GetCustom(kind, name);
 
+    public override IAsyncEnumerable<PrimitiveInfo> ListPrimitivesAsync(
+        string prefix = "", QuoratePrimitiveKind? kind = null, CancellationToken cancellationToken = default) =>
+        DefaultGroup.ListPrimitivesAsync(prefix, kind, cancellationToken);
+
+    public override IAsyncEnumerable<LockRequestInfo> ListLockRequestsAsync(
+        QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
+        DefaultGroup.ListLockRequestsAsync(kind, name, cancellationToken);
+
+    public override Task<bool> DeletePrimitiveAsync(
+        QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
+        DefaultGroup.DeletePrimitiveAsync(kind, name, cancellationToken);
+
     public override Task<T> TransactAsync<T>(
         Func<QuorateTransaction, CancellationToken, Task<T>> work, CancellationToken cancellationToken = default) =>
         DefaultGroup.TransactAsync(work, cancellationToken);

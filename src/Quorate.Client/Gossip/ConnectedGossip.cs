@@ -12,6 +12,14 @@ internal sealed class ConnectedGossip(ConnectedClient client, string name) : Quo
 
     public ConnectedClient Client => client;
 
+    public override IAsyncEnumerable<PrimitiveInfo> ListPrimitivesAsync(
+        string prefix = "", QuoratePrimitiveKind? kind = null, CancellationToken cancellationToken = default) =>
+        new PrimitivePages(client, Name, isKnownGossip: true).ReadAsync(prefix, kind, cancellationToken);
+
+    public override Task<bool> DeletePrimitiveAsync(
+        QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
+        PrimitiveDeletion.RunAsync(this, kind, name, cancellationToken);
+
     public override GossipMap<TKey, TValue> GetMap<TKey, TValue>(string name) =>
         GetMap<TKey, TValue>(name, KeyFormats.Of<TKey>());
 

@@ -36,6 +36,23 @@ public abstract class QuorateGossip
     /// <summary>Gets a Boolean flag. If clients enable and disable the flag concurrently, it ends up enabled.</summary>
     /// <param name="name">The name of the flag.</param>
     public virtual GossipFlag GetFlag(string name) => throw new NotSupportedException();
+
+    /// <summary>Lists the primitives that store data at the connected member and that the user may read, by kind and name.</summary>
+    /// <param name="prefix">The prefix of the names to list.</param>
+    /// <param name="kind">The kind to list, or <see langword="null"/> for all kinds.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    public virtual IAsyncEnumerable<PrimitiveInfo> ListPrimitivesAsync(
+        string prefix = "", QuoratePrimitiveKind? kind = null, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
+
+    /// <summary>Removes the entries of a primitive that the connected member has. Concurrent writes at other members survive.</summary>
+    /// <param name="kind">The kind of the primitive.</param>
+    /// <param name="name">The name of the primitive.</param>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns><see langword="false"/> if there was nothing to delete.</returns>
+    public virtual Task<bool> DeletePrimitiveAsync(
+        QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
+        throw new NotSupportedException();
 }
 
 /// <summary>Represents the values that a read returned for a gossip map entry or a gossip register.</summary>

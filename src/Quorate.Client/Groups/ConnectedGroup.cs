@@ -131,6 +131,18 @@ internal sealed partial class ConnectedGroup : QuorateGroup
         return new ConnectedCustom(RowsOf(PrimitiveKind.Own, $"{kind}/{name}"), name);
     }
 
+    public override IAsyncEnumerable<PrimitiveInfo> ListPrimitivesAsync(
+        string prefix = "", QuoratePrimitiveKind? kind = null, CancellationToken cancellationToken = default) =>
+        new PrimitivePages(_client, Name).ReadAsync(prefix, kind, cancellationToken);
+
+    public override IAsyncEnumerable<LockRequestInfo> ListLockRequestsAsync(
+        QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
+        new LockRequestPages(this, kind, name).ReadAsync(cancellationToken);
+
+    public override Task<bool> DeletePrimitiveAsync(
+        QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken = default) =>
+        PrimitiveDeletion.RunAsync(_client, this, kind, ValidateName(name), cancellationToken);
+
     /// <summary>Validates a name, and gets the client of its partition.</summary>
     public PartitionClient PartitionOf(string name)
     {

@@ -47,6 +47,11 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
     public override async Task<IReadOnlyList<QuorateGroupView>> ListAsync(CancellationToken cancellationToken = default) =>
         [.. (await ReadAsync("", cancellationToken).ConfigureAwait(false)).Select(View)];
 
+    /// <summary>Gets the catalog's row of a group, or null for the default group. Throws if the group does not exist.</summary>
+    public async Task<GroupRow?> GetAsync(string name, CancellationToken cancellationToken) => name == GroupRow.DefaultName ? null
+        : await ReadAsync(name, cancellationToken).ConfigureAwait(false) is [{ State: not GroupState.Leaving } row] ? row
+        : throw new NoGroupException($"The group \"{name}\" does not exist. \"quorate groups\" lists the groups.");
+
     /// <summary>Lists the groups with everything that the connected member knows to be wrong, not only what the catalog records.</summary>
     public async Task<IReadOnlyList<QuorateGroupView>> ListWithHealthAsync(CancellationToken cancellationToken)
     {

@@ -37,7 +37,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
 
     private FenceRegistration? Fence { get; set; }
 
-    public override string ToString() => $"the {kind} \"{name}\"";
+    public override string ToString() => kind == PrimitiveKind.Inventory ? "the list of primitives" : $"the {kind} \"{name}\"";
 
     /// <summary>Gets an operation's name in traces and metrics.</summary>
     public string OperationName(string operation) => $"{kind switch
@@ -57,6 +57,10 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         PrimitiveKind.Log => "log",
         PrimitiveKind.Transaction => "transaction",
         PrimitiveKind.Lock => "lock",
+        PrimitiveKind.ReaderWriterLock => "reader_writer_lock",
+        PrimitiveKind.Semaphore => "semaphore",
+        PrimitiveKind.Barrier => "barrier",
+        PrimitiveKind.Inventory => "primitives",
         PrimitiveKind.Election => "election",
         PrimitiveKind.List => "list",
         PrimitiveKind.Own => "custom",

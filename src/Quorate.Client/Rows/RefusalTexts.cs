@@ -82,7 +82,7 @@ internal static class RefusalTexts
         // Custom primitives
         ("users' own primitives need a protocol with a leader that is trusted: not totem, not pbft",
             "Custom primitives require a protocol with a trusted leader. They are not available with totem or pbft."),
-        ("it can only be asked", "A custom primitive supports only AskAsync."),
+        ("it can only be asked", "A custom primitive can be deleted only after all members are upgraded."),
         ("no primitive \"*\" is registered at the leader: add it at every member, by services.AddQuoratePrimitive",
             "No primitive \"{0}\" is registered at the leader. Call services.AddQuoratePrimitive on every member."),
         ("the primitive \"*\" takes longer than a tenth of a second: nothing changed",

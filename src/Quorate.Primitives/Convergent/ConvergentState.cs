@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Quorate.Primitives.Inventory;
 using Quorate.Primitives.Tree;
 using Quorate.Wire;
 
@@ -37,6 +38,8 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
 
     public int Count => _rows.Count;
 
+    public PrimitiveListing Listing => new(_rows, store: null);
+
     public long Bytes => _rows.Bytes;
 
     /// <summary>Gets the memory that deleted entries and values have left unused.</summary>
@@ -47,7 +50,7 @@ internal sealed class ConvergentState(long replica, long firstPosition = 1)
 
     private static RowTable CreateRows()
     {
-        var rows = new RowTable(findsEnds: false);
+        var rows = new RowTable(findsEnds: false, tracksSizes: true);
         rows.OrderBuckets();
         return rows;
     }

@@ -40,6 +40,7 @@ internal sealed partial class WaitQueue(PrimitiveKind kind) : IPrimitive
         (WaitQueueOperation)operation switch
     {
         WaitQueueOperation.Holders => Holders(rows, answer),
+        WaitQueueOperation.Requests => WaitQueueListing.ReadPage(arguments.Int64(), rows, answer),
         WaitQueueOperation.Candidates when kind == PrimitiveKind.Election => Candidates(rows, answer),
         _ => answer.Refuse("a line has no such read"),
     };

@@ -143,7 +143,8 @@ internal sealed partial class KeyedData : IPrimitive
         return null;
     }
 
-    private static long RemoveRange(in DataChange change, Rows rows)
+    /// <summary>Removes as many rows of a range as one command may, and returns their number.</summary>
+    public static long RemoveRange(in DataChange change, Rows rows)
     {
         int removed = 0;
         bool found = rows.TryGetFrom(change.Key, out var row);

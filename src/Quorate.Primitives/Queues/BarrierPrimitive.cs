@@ -22,8 +22,12 @@ internal sealed class BarrierPrimitive : IPrimitive
         _ => answer.Refuse("a barrier has no such command"),
     };
 
-    public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
-        answer.Refuse("a barrier has no reads");
+    public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
+    {
+        if ((BarrierOperation)operation != BarrierOperation.Count) return answer.Refuse("a barrier has no reads");
+        answer.Int64(ReadHead(rows).Waiting);
+        return AnswerCode.Done;
+    }
 
     /// <summary>Handles the end of a participant's session, or checks whether the phase is complete.</summary>
     public void Ended(in Row row, Rows rows)
@@ -94,7 +98,7 @@ internal sealed class BarrierPrimitive : IPrimitive
         if (waiting >= participants) rows.Continue([Head]);
     }
 
-    private static (long Waiting, int Participants) ReadHead(Rows rows)
+    public static (long Waiting, int Participants) ReadHead(Rows rows)
     {
         if (!rows.TryGet([Head], out var row)) return default;
         var r = new ByteReader(row.Value);

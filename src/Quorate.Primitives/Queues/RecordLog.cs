@@ -13,6 +13,9 @@ internal sealed class RecordLog(KeyedData data, bool keepsAll) : IPrimitive
     private const int NumberBytes = sizeof(long);
     private readonly ByteWriter _record = new(256);
 
+    /// <summary>Gets the key of the only row of a log that is not a record.</summary>
+    public static ReadOnlySpan<byte> LastPositionKey => [0];
+
     public void TrimBuffers(int max) => _record.Trim(max);
 
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
@@ -30,8 +33,7 @@ internal sealed class RecordLog(KeyedData data, bool keepsAll) : IPrimitive
 
     private long Append(ReadOnlySpan<byte> value, Rows rows)
     {
-        ReadOnlySpan<byte> last = [0];
-        long position = NextPosition(last, rows);
+        long position = NextPosition(LastPositionKey, rows);
         Span<byte> key = stackalloc byte[1 + NumberBytes], number = stackalloc byte[NumberBytes];
         key[0] = 1;
         BinaryPrimitives.WriteInt64BigEndian(key[1..], position);
@@ -40,7 +42,7 @@ internal sealed class RecordLog(KeyedData data, bool keepsAll) : IPrimitive
         _record.Int64(rows.TimeMillis);
         _record.Bytes(value);
         rows.Put(key, _record.Written);
-        rows.Put(last, number);
+        rows.Put(LastPositionKey, number);
         return position;
     }
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Quorate.Primitives.Maps;
 using Quorate.Wire;
 
 namespace Quorate.Primitives;
@@ -15,6 +16,7 @@ internal sealed class CustomPrimitives(IReadOnlyDictionary<string, CustomFunctio
     public AnswerCode Command(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer)
     {
         var mark = FenceMark.Read(ref arguments);
+        if ((CustomOperation)operation == CustomOperation.Clear && rows.Level >= RulesLevel.V7) return Clear(mark, rows, answer);
         byte[] request = arguments.Sized().ToArray();
         var growth = operation == CustomLog.AskWithoutGrowth && rows.Level >= RulesLevel.V6 ? new RowGrowth() : null;
         if (growth is null && (CustomOperation)operation != CustomOperation.Ask) throw new FunctionException("it can only be asked");
@@ -48,6 +50,13 @@ internal sealed class CustomPrimitives(IReadOnlyDictionary<string, CustomFunctio
 
     public AnswerCode Read(byte operation, ref ByteReader arguments, Rows rows, ByteWriter answer) =>
         throw new FunctionException("a user's own primitive has no reads");
+
+    private static AnswerCode Clear(in FenceMark mark, Rows rows, ByteWriter answer)
+    {
+        if (rows.IsFenced(mark)) return AnswerCode.Fenced;
+        answer.Int64(KeyedData.RemoveRange(new DataChange { Action = DataAction.RemoveRange }, rows));
+        return AnswerCode.Done;
+    }
 
     private static byte[] Run(string kind, CustomFunction function, byte[] request, Rows rows, RowGrowth? growth)
     {

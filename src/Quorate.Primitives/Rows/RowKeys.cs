@@ -72,6 +72,10 @@ internal static class RowKeys
         into.Byte(0);
     }
 
+    /// <summary>Gets the prefix that a key shares with all keys of its primitive. It is empty for an internal row.</summary>
+    public static ReadOnlySpan<byte> ScopeOf(ReadOnlySpan<byte> full) =>
+        full is [Internal, ..] ? default : full[..(full.IndexOf((byte)0) + 1)];
+
     /// <summary>Splits a primitive's key into its parts. Returns false for an internal row.</summary>
     public static bool TrySplit(ReadOnlySpan<byte> full, out PrimitiveKind kind, out ReadOnlySpan<byte> name, out ReadOnlySpan<byte> key)
     {

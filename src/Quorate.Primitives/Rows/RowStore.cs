@@ -12,7 +12,7 @@ namespace Quorate.Primitives;
 /// </summary>
 internal sealed partial class RowStore
 {
-    private readonly RowTable _rows = new(findsEnds: true);
+    private readonly RowTable _rows = new(findsEnds: true, tracksSizes: true);
     private readonly PendingRows _pending;
     private readonly RowLocks _locks;
     private readonly Rows _view;

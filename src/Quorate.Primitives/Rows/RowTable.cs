@@ -1,3 +1,4 @@
+using Quorate.Primitives.Inventory;
 using Quorate.Primitives.Tree;
 using Quorate.Wire;
 
@@ -31,14 +32,18 @@ internal sealed class RowTable : IMeasuredState
     private long _coordination;
 
     /// <param name="findsEnds">Whether rows are also ordered by owner and by expiry.</param>
-    public RowTable(bool findsEnds)
+    /// <param name="tracksSizes">Whether the table has <see cref="Sizes"/>. It then must not use <see cref="SetPiece"/>.</param>
+    public RowTable(bool findsEnds, bool tracksSizes = false)
     {
+        if (tracksSizes) Sizes = new PrimitiveSizes(this);
         _index = new HashIndex<StoredRow>(_rows);
         _order = new SortedRows<AllRows>(_rows, _bytes);
         if (!findsEnds) return;
         _owned = new SortedRows<RowsByOwner>(_rows, _bytes);
         _expiring = new SortedRows<RowsByExpiry>(_rows, _bytes);
     }
+
+    public PrimitiveSizes? Sizes { get; }
 
     public int Count { get; private set; }
 
@@ -63,7 +68,7 @@ internal sealed class RowTable : IMeasuredState
     /// <summary>Runs one step of compaction. Do not call it on a table that uses <see cref="SetValueAside"/>.</summary>
     public bool Compact()
     {
-        if (!_bytes.BeginStep()) return false;
+        if (!_bytes.BeginStep()) return Sizes?.Compact() == true;
         while (_bytes.NextRow(Limit) is not 0 and var row)
         {
             ref var r = ref _rows[row];
@@ -238,6 +243,9 @@ internal sealed class RowTable : IMeasuredState
             Owner = owner, Flags = RowFlags.InUse,
         };
         Index(row);
+        Sizes?.OnAdded(row);
+        Sizes?.Examine(_order.AddedAtLeafEnd);
+        Sizes?.Examine(_order.FirstAfterSplit);
         Count++;
         if (RowKeys.IsLock(key)) Locks++;
         Bytes += key.Length + value.Length;
@@ -249,6 +257,7 @@ internal sealed class RowTable : IMeasuredState
     {
         ref var r = ref _rows[row];
         if (RowKeys.IsLock(Key(row))) Locks--;
+        Sizes?.OnRemoving(row);
         Unindex(row);
         Bytes -= r.KeyLength + r.ValueLength;
         _coordination -= CoordinationOf(row);
@@ -263,6 +272,7 @@ internal sealed class RowTable : IMeasuredState
     public void SetValue(int row, ReadOnlySpan<byte> value)
     {
         ref var r = ref _rows[row];
+        Sizes?.OnReplacing(row, value);
         Bytes += value.Length - r.ValueLength;
         if (value.Length != r.ValueLength && CoordinationOf(row) > 0) _coordination += value.Length - r.ValueLength;
         r.Value = _bytes.Replace(r.Value, r.ValueLength, value);
@@ -305,6 +315,7 @@ internal sealed class RowTable : IMeasuredState
     {
         _rows.Clear();
         _bytes.Clear();
+        Sizes?.Clear();
         ClearIndexes();
         _isShrinking = false;
         _free = Count = Locks = 0;

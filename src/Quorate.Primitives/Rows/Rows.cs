@@ -26,6 +26,9 @@ internal sealed class Rows
 
     public RowStoreLimits StoreLimits { get; }
 
+    /// <summary>Gets the applied rows of all primitives.</summary>
+    internal RowTable Applied => _applied;
+
     /// <summary>Gets the floor of the partition's id generators.</summary>
     internal IdFloor IdFloor => _idFloor ??= new IdFloor(_applied);
 

@@ -118,8 +118,15 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         return cursor;
     }
 
+    /// <summary>Gets the row of the last <see cref="Add(int)"/> if it ends a leaf that another leaf follows, and otherwise 0.</summary>
+    public int AddedAtLeafEnd { get; private set; }
+
+    /// <summary>Gets the first row of the new leaf if the last <see cref="Add(int)"/> has split a leaf, and otherwise 0.</summary>
+    public int FirstAfterSplit { get; private set; }
+
     public void Add(int row)
     {
+        AddedAtLeafEnd = FirstAfterSplit = 0;
         if (TryAddToSought(row)) return;
         if (_root == 0)
         {
@@ -251,6 +258,11 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         {
             Open(ref node, slot, Fanout);
             node.Slots[Fanout + slot] = first;
+        }
+        else
+        {
+            if (slot == node.Count && node.Next != 0) AddedAtLeafEnd = item;
+            if (sibling != 0) FirstAfterSplit = _nodes[sibling].Slots[0];
         }
         node.Count++;
         return sibling;

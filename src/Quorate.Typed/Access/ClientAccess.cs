@@ -86,6 +86,10 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     public bool MayResume(RowStore space, long session) => _user is not { Proof: Proof.None, Rights: var rights }
         || !space.Owns(session, (kind, name) => !PermissionRules.MayOwn(rights, kind, name));
 
+    /// <inheritdoc cref="UserRights.ReadablePrefixes"/>
+    public IReadOnlyList<byte[]> ReadablePrefixes =>
+        (gate.Users is null ? User.Unrestricted : _user ?? User.Unknown).Rights.ReadablePrefixes;
+
     public bool MayRead(ReadOnlySpan<byte> name) => gate.Users is null || _user?.Rights.Allows(Right.Read, name) == true;
 
     /// <summary>Records an accepted write. Its line is written by the matching <see cref="AuditOutcome"/>, in the same order.</summary>

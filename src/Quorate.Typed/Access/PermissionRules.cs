@@ -56,6 +56,7 @@ internal static class PermissionRules
             Permission.Read => Unless(rights, Right.Read, "read", request),
             Permission.Write => Unless(rights, Right.Write, "write", request) ?? MissingForSum(rights, request),
             Permission.Hold => Unless(rights, Right.Hold, "hold", request),
+            Permission.Manage when request.Kind == PrimitiveKind.Own => rights.Allows(Right.Manage, []) ? null : "manage all groups",
             Permission.Manage => Unless(rights, Right.Manage, "manage", request),
             Permission.ReadOrHold => Unless(rights, Right.Read | Right.Hold, "read", request),
             Permission.ReadOrWrite => Unless(rights, Right.Read | Right.Write, "read or write", request),

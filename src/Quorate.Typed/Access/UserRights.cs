@@ -28,6 +28,8 @@ internal sealed class UserRights
         WritesSomething = Array.Exists(_granted, static g => Has(g.Right, Right.Write));
         UsesSomeData = Array.Exists(_granted, static g => Has(g.Right, Right.Read | Right.Write));
         WritesUnreadNames = Array.Exists(_granted, g => Has(g.Right, Right.Write) && !Allows(Right.Read, g.Prefix));
+        ReadablePrefixes = [.. _granted.Where(static g => Has(g.Right, Right.Read)).Select(static g => g.Prefix)
+            .Order(Comparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b)))];
     }
 
     public static UserRights None { get; } = new([]);
@@ -35,6 +37,9 @@ internal sealed class UserRights
     public static UserRights All { get; } = new([([], Right.Read | Right.Write | Right.Hold)]);
 
     public bool WritesSomething { get; }
+
+    /// <summary>Gets the prefixes of the names that the user may read, in ascending order.</summary>
+    public IReadOnlyList<byte[]> ReadablePrefixes { get; }
 
     /// <summary>Whether the user may read or write any name at all.</summary>
     public bool UsesSomeData { get; }

@@ -126,6 +126,11 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
             answer.Byte((byte)refused.Code);
             answer.Text(refused.Reason);
         }
+        else if (kind == GossipFrame.Inventory)
+        {
+            Core!.State.Listing.Answer(r.Bytes(r.Remaining), _access.ReadablePrefixes, answer);
+            _rewritten += Limits.TurnBytes / 4; // a short page can have visited many rows
+        }
         else if (!Groups!.Execute(_group, new GossipRequest { Kind = kind, Key = _key.Written, ScopeBytes = ScopeBytes }, ref r, answer))
         {
             answer.Length = start;
@@ -247,6 +252,7 @@ internal sealed class GossipConnection(Member member, ClientResources shares, Go
         own.Output.Text(reason);
         ClusterIds.Write(own.Output, member.ClusterId);
         if (code == AnswerCode.Done) own.Output.Int64(member.Now.Micros);
+        if (code == AnswerCode.Done) own.Output.Byte((byte)RulesLevel.Latest);
         TypedFrames.End(own.Output, start);
         own.Flush();
     }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Quorate.Primitives.Inventory;
 using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Memory;
 using Quorate.Wire;
@@ -139,7 +140,8 @@ internal sealed class ConnectionReads(TypedConnection client)
         if (asked == MessageLimits.Kind) return client.Messages.Handle(id, ref query);
         int start = client.BeginFrame(MemberFrame.Reply, id, client.Sessions.LastZxid);
         int code = client.Out.Length;
-        client.Frontend.Store.Query(r.Bytes(r.Remaining), client.Out, firstVersion);
+        if (asked == PrimitiveKind.Inventory) ListPrimitives(query);
+        else client.Frontend.Store.Query(r.Bytes(r.Remaining), client.Out, firstVersion);
         if (client.Out.Array[code] == (byte)AnswerCode.Unconfirmed)
         {
             byte[] unconfirmed = client.Out.Written[(code + 1)..].ToArray();
@@ -156,6 +158,13 @@ internal sealed class ConnectionReads(TypedConnection client)
         }
         client.EndFrame(start);
         return true;
+    }
+
+    private void ListPrimitives(ByteReader query)
+    {
+        query.Sized();
+        query.Byte(); // the gate admits only InventoryOperation.List
+        PrimitiveListing.Of(client.Frontend.Store).Answer(query.Bytes(query.Remaining), client.Access.ReadablePrefixes, client.Out);
     }
 
     public void SendLateWatches() => _watches?.SendLate();

@@ -9,7 +9,8 @@ internal enum GossipFrame : byte
 {
     /// <summary>
     /// The first frame. Int64 id; Text group; Text user; Text password. Answer: <see cref="AnswerCode"/>, Text reason,
-    /// <see cref="ClusterIds"/>, and if the code is Done, Int64 the member's clock (<see cref="GossipWire.ClockFrame"/>).
+    /// <see cref="ClusterIds"/>, and if the code is Done, Int64 the member's clock (<see cref="GossipWire.ClockFrame"/>) and Byte its
+    /// highest <see cref="RulesLevel"/>.
     /// </summary>
     Hello = 1,
 
@@ -43,6 +44,12 @@ internal enum GossipFrame : byte
     /// current siblings for each (none if removed).
     /// </summary>
     Watch = 7,
+
+    /// <summary>
+    /// Lists the group's primitives like <see cref="InventoryOperation.List"/>; the key is empty. A member that has not announced
+    /// <see cref="RulesLevel.V7"/> in its answer to Hello would close the connection.
+    /// </summary>
+    Inventory = 10,
 }
 
 /// <summary>Constants of the gossip client protocol.</summary>

@@ -42,6 +42,9 @@ internal enum PrimitiveKind : byte
 
     /// <summary>Items that are addressed by their index (<see cref="ListOperation"/>).</summary>
     List = 22,
+
+    /// <summary>The listing of a partition's primitives (<see cref="InventoryOperation"/>). It has no rows.</summary>
+    Inventory = 24,
 }
 
 /// <summary>

@@ -5,6 +5,12 @@ internal enum CustomOperation : byte
 {
     /// <summary>Calls the function registered on the members. <see cref="FenceMark"/>; Sized request. Answer: Done, Sized reply.</summary>
     Ask = 1,
+
+    /// <summary>
+    /// Removes rows without calling the function, from <see cref="RulesLevel.V7"/> on. <see cref="FenceMark"/>. Answer: Done, Int64 number
+    /// removed. The client repeats it until that is 0.
+    /// </summary>
+    Clear = 2,
 }
 
 /// <summary>The form in which a member without capacity forwards a request to a custom primitive (primitives.md §11).</summary>

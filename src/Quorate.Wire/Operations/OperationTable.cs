@@ -60,6 +60,7 @@ internal static class OperationTable
             Of(() => Command((byte)QueueOperation.Dequeue, "dequeue", Permission.Write, CapacityNeed.None, Fenced), PrimitiveKind.Queue);
             Of(WorkItems, PrimitiveKind.WorkQueue);
             Of(Lists, PrimitiveKind.List);
+            Of(() => Ask((byte)InventoryOperation.List, "list", Permission.None), PrimitiveKind.Inventory); // it omits unreadable names
             Of(Barriers, PrimitiveKind.Barrier);
             Of(Transactions, PrimitiveKind.Transaction);
             Of(Custom, PrimitiveKind.Own);
@@ -79,6 +80,7 @@ internal static class OperationTable
             Command((byte)WaitQueueOperation.Join, "join", Permission.Hold, CapacityNeed.Reserve);
             Command((byte)WaitQueueOperation.Leave, "leave", Permission.None, CapacityNeed.None);
             Ask((byte)WaitQueueOperation.Holders, "holders", Permission.ReadOrHold);
+            Ask((byte)WaitQueueOperation.Requests, "requests", Permission.ReadOrHold);
             Watch(Permission.ReadOrHold);
         }
 
@@ -160,6 +162,7 @@ internal static class OperationTable
         {
             Command((byte)BarrierOperation.Arrive, "arrive", Permission.Write, CapacityNeed.Reserve);
             Command((byte)BarrierOperation.Leave, "leave", Permission.None, CapacityNeed.None);
+            Ask((byte)BarrierOperation.Count, "count", Permission.ReadOrWrite);
             Watch(Permission.ReadOrWrite);
         }
 
@@ -181,6 +184,7 @@ internal static class OperationTable
         private void Custom()
         {
             Command((byte)CustomOperation.Ask, "ask", Permission.Write, CapacityNeed.Data, Fenced);
+            Command((byte)CustomOperation.Clear, "clear", Permission.Manage, CapacityNeed.None, Fenced); // it bypasses the function
             Watch(Permission.Read);
         }
 
@@ -233,6 +237,7 @@ internal static class OperationTable
         {
             Gossip(GossipFrame.Read, "read", Permission.Read, CapacityNeed.None);
             Gossip(GossipFrame.List, "list", Permission.Read, CapacityNeed.None);
+            Gossip(GossipFrame.Inventory, "inventory", Permission.None, CapacityNeed.None); // it omits unreadable names
             Gossip(GossipFrame.Watch, "watch", Permission.Read, CapacityNeed.None);
             Gossip(GossipFrame.Write, "write", Permission.Write, CapacityNeed.Data);
             Gossip(GossipFrame.Remove, "remove", Permission.Write, CapacityNeed.None);

@@ -234,6 +234,9 @@ internal enum BarrierOperation : byte
     /// <see cref="RulesLevel.V6"/> on, Done is followed by an Int64: the phase in which it was already released, or 0.
     /// </summary>
     Leave = WaitQueueOperation.Leave,
+
+    /// <summary>A read without arguments. Answer: Done, Int64 the number of waiting participants.</summary>
+    Count = 3,
 }
 
 /// <summary>The operation that logs and topics support in addition to <see cref="DataOperation"/>.</summary>

@@ -50,6 +50,12 @@ internal enum WaitQueueOperation : byte
     /// <see cref="RulesLevel.V4"/>. Text name. Answer as for Transfer.
     /// </summary>
     Evict = 10,
+
+    /// <summary>
+    /// Lists a page of the holders and then the waiters, in order of arrival. Int64 lowest position. Answer: Done, Int32 count; Int64
+    /// position, Int64 session (0 for a lease) and Sized <see cref="WaiterEntry"/> for each; Int64 position of the next page, or 0.
+    /// </summary>
+    Requests = 16,
 }
 
 /// <summary>The byte that follows the <see cref="WaiterEntry"/> in the row of an election's leader, unless it is 0.</summary>

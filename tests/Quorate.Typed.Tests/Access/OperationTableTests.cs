@@ -15,6 +15,7 @@ public class OperationTableTests
         [typeof(RecordOperation)] = [Topic, Log],
         [typeof(QueueOperation)] = [WorkQueue, PrimitiveKind.Queue],
         [typeof(ListOperation)] = [PrimitiveKind.List],
+        [typeof(InventoryOperation)] = [Inventory],
         [typeof(BarrierOperation)] = [PrimitiveKind.Barrier],
         [typeof(TransactionOperation)] = [Transaction],
         [typeof(CustomOperation)] = [Own],

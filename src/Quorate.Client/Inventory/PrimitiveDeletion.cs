@@ -1,0 +1,109 @@
+using Quorate.Wire;
+
+namespace Quorate.Client;
+
+/// <summary>
+/// Deletes a primitive of any kind with that kind's own commands (docs/managing.md). None of them removes a grant, a fence mark, an id
+/// generator's value or a log's last position, so no lock gets a second owner and none of these numbers decreases.
+/// </summary>
+internal static class PrimitiveDeletion
+{
+    private const string Verb = "delete";
+
+    /// <summary>The number of removals that are sent to a gossip group at once.</summary>
+    private const int GossipBatch = 128;
+
+    /// <returns><see langword="false"/> if there was nothing to delete.</returns>
+    public static async Task<bool> RunAsync(
+        ConnectedClient client, ConnectedGroup group, QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken)
+    {
+        var row = await new ConnectedGroups(client).GetAsync(group.Name, cancellationToken).ConfigureAwait(false);
+        if (row?.Protocol == GroupRow.Gossip)
+            return await RunAsync(new ConnectedGossip(client, group.Name), kind, name, cancellationToken).ConfigureAwait(false);
+        if (KindNames.CodeOf(kind, isGossip: false) is not { } code) return false;
+        var rows = group.RowsOf(code, name).WithReads(ReadConsistency.Linearizable).InThisCluster();
+        return await (code switch
+        {
+            <= PrimitiveKind.Election => RefuseIfRequestedAsync(group, kind, name, cancellationToken),
+            PrimitiveKind.Barrier => RefuseIfAwaitedAsync(rows, cancellationToken),
+            PrimitiveKind.IdGenerator => throw new PrimitiveInUseException(
+                $"Cannot delete the id generator \"{name}\": it stores only its highest id, and would repeat its ids without that."),
+            PrimitiveKind.Queue or PrimitiveKind.WorkQueue => ClearQueueAsync(rows, cancellationToken),
+            PrimitiveKind.List => ClearListAsync(rows, cancellationToken),
+            PrimitiveKind.Own => RepeatAsync(rows, (byte)CustomOperation.Clear, [], cancellationToken),
+            PrimitiveKind.Log => rows.RemoveAsync([1], [2], Verb, cancellationToken),
+            _ => rows.RemoveAsync([], [], Verb, cancellationToken),
+        }).ConfigureAwait(false) > 0;
+    }
+
+    public static async Task<bool> RunAsync(
+        ConnectedGossip group, QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken)
+    {
+        if (KindNames.CodeOf(kind, isGossip: true) is not { } code) return false;
+        var rows = new GossipRows(group, code, name);
+        var keys = new List<byte[]>();
+        await foreach (var (key, _) in rows.ListAsync(cancellationToken).ConfigureAwait(false))
+        {
+            if (keys.Count == GossipBatch)
+            {
+                await RemoveKeysAsync().ConfigureAwait(false);
+                keys.Clear();
+            }
+            keys.Add(key);
+        }
+        await RemoveKeysAsync().ConfigureAwait(false);
+        return keys.Count > 0;
+
+        Task RemoveKeysAsync() => Task.WhenAll(keys.Select(key => rows.ChangeAsync(key, null, null, cancellationToken)));
+    }
+
+    /// <summary>A wait queue without requests has no rows. Nothing is written, so a request that arrives meanwhile is unaffected.</summary>
+    private static async Task<long> RefuseIfRequestedAsync(
+        ConnectedGroup group, QuoratePrimitiveKind kind, string name, CancellationToken cancellationToken)
+    {
+        await foreach (var _ in group.ListLockRequestsAsync(kind, name, cancellationToken).ConfigureAwait(false))
+        {
+            throw new PrimitiveInUseException($"Cannot delete the {KindNames.Of(kind)} \"{name}\": it has holders or waiters. "
+                + "It disappears when the last one leaves. To remove a stuck holder safely, use \"quorate break\".");
+        }
+        return 0;
+    }
+
+    private static async Task<long> RefuseIfAwaitedAsync(DataRows rows, CancellationToken cancellationToken)
+    {
+        var call = rows.Client.Calls.Begin(rows);
+        await call.Start((DataOperation)BarrierOperation.Count, Verb, cancellationToken).ConfigureAwait(false);
+        return call.EndWithNumber() == 0 ? 0 : throw new PrimitiveInUseException(
+            $"Cannot delete the barrier \"{rows.Name}\": participants are waiting at it. It disappears when the last one leaves.");
+    }
+
+    /// <summary>Removes the dead letters last, because an item can become one until it is removed.</summary>
+    private static async Task<long> ClearQueueAsync(DataRows rows, CancellationToken cancellationToken) =>
+        await RepeatAsync(rows, (byte)QueueOperation.Clear, [(byte)QueuePart.Items], cancellationToken).ConfigureAwait(false)
+        + await RepeatAsync(rows, (byte)QueueOperation.Clear, [(byte)QueuePart.DeadLetters], cancellationToken).ConfigureAwait(false);
+
+    private static async Task<long> ClearListAsync(DataRows rows, CancellationToken cancellationToken)
+    {
+        var list = new ConnectedList<byte[]>(rows);
+        long count = await list.CountAsync(cancellationToken).ConfigureAwait(false);
+        await list.DeleteAsync(cancellationToken).ConfigureAwait(false);
+        return count;
+    }
+
+    /// <summary>Repeats a command until it removes nothing, and returns the total that it has removed.</summary>
+    private static async Task<long> RepeatAsync(DataRows rows, byte operation, byte[] arguments, CancellationToken cancellationToken)
+    {
+        for (long total = 0; ;)
+        {
+            var call = rows.Begin();
+            call.Arguments.Bytes(arguments);
+            await rows.RunAsync(call, (DataOperation)operation, Verb, cancellationToken).ConfigureAwait(false);
+            long removed = call.EndWithNumber();
+            if (removed == 0) return total;
+            total += removed;
+        }
+    }
+}
+
+/// <summary>Reports that deleting a primitive would break a guarantee. The HTTP API has a status code for it.</summary>
+internal sealed class PrimitiveInUseException(string message) : InvalidOperationException(message);

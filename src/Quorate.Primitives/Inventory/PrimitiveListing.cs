@@ -1,0 +1,95 @@
+using Quorate.Primitives.Lists;
+using Quorate.Primitives.Locks;
+using Quorate.Primitives.Queues;
+using Quorate.Wire;
+
+namespace Quorate.Primitives.Inventory;
+
+/// <summary>Lists the primitives of a partition or a gossip group (<see cref="InventoryOperation.List"/>).</summary>
+/// <param name="store">The store that has the table, or null for a gossip group, in which each row is an entry.</param>
+internal sealed class PrimitiveListing(RowTable table, RowStore? store)
+{
+    /// <summary>The number of rows of small primitives after which a page ends, which bounds its time.</summary>
+    private const int MaxVisitedRows = 16_384;
+
+    private static readonly PrimitiveKind[] s_kinds = [.. Enum.GetValues<PrimitiveKind>().Where(static kind =>
+        kind is (>= PrimitiveKind.Lock and <= PrimitiveKind.Log) or PrimitiveKind.Own or PrimitiveKind.CounterMap or PrimitiveKind.List)];
+
+    public PrimitiveSizes Sizes => table.Sizes!;
+
+    public static PrimitiveListing Of(RowStore store) => new(store.RowsOf(PrimitiveKind.Inventory, default).Applied, store);
+
+    /// <summary>Appends the answer to a query, beginning with its <see cref="AnswerCode"/>.</summary>
+    /// <param name="readable">The prefixes of the names that the user may read, in ascending order.</param>
+    public void Answer(ReadOnlySpan<byte> arguments, IReadOnlyList<byte[]> readable, ByteWriter answer)
+    {
+        if (InventoryQuery.Read(arguments) is not { } query)
+        {
+            answer.Byte((byte)AnswerCode.Invalid);
+            answer.Text("The prefix, the position or the page size of the listing is not valid.");
+            return;
+        }
+        answer.Byte((byte)AnswerCode.Done);
+        int start = answer.Length, count = 0, left = query.Max;
+        long visitedLimit = Sizes.VisitedRows + MaxVisitedRows;
+        ReadOnlySpan<byte> next = default;
+        answer.Int32(0);
+        foreach (int row in FirstRows(query, readable))
+        {
+            var scope = RowKeys.ScopeOf(table.Key(row));
+            if (left-- == 0 || Sizes.VisitedRows >= visitedLimit)
+            {
+                next = scope[..^1];
+                break;
+            }
+            if (TryDescribe(scope, answer)) count++;
+        }
+        answer.PatchInt32(start, count);
+        answer.Sized(next);
+    }
+
+    /// <summary>
+    /// Finds one row of each selected primitive. It seeks to the readable names, so other names take no time and appear in no position.
+    /// </summary>
+    private IEnumerable<int> FirstRows(InventoryQuery query, IReadOnlyList<byte[]> readable)
+    {
+        byte[][] prefixes = readable.Any(prefix => query.Prefix.AsSpan().StartsWith(prefix)) ? [query.Prefix]
+            : [.. readable.Where(prefix => prefix.AsSpan().StartsWith(query.Prefix))];
+        byte[] from = query.From;
+        foreach (var kind in s_kinds.Where(kind => query.Kind == default || kind == query.Kind))
+        {
+            foreach (byte[] prefix in prefixes)
+            {
+                byte[] range = [(byte)kind, .. prefix];
+                if (range.AsSpan().SequenceCompareTo(from) > 0) from = range;
+                while (table.At(table.Seek(from)) is not 0 and var row && RowKeys.ScopeOf(table.Key(row)).StartsWith(range))
+                {
+                    yield return row;
+                    from = [.. RowKeys.ScopeOf(table.Key(row))[..^1], 1]; // the lowest key after all of its rows
+                }
+            }
+        }
+    }
+
+    /// <summary>Appends a primitive, unless it is a cleared list whose rows are still being removed.</summary>
+    private bool TryDescribe(ReadOnlySpan<byte> scope, ByteWriter answer)
+    {
+        var (kind, size) = ((PrimitiveKind)scope[0], Sizes.Of(scope));
+        long entries = store is null ? size.Rows : CountEntries(store.RowsOf(kind, scope[1..^1]), size.Rows);
+        if (kind == PrimitiveKind.List && entries == 0) return false;
+        answer.Sized(scope[..^1]);
+        answer.Int64(entries);
+        answer.Int64(size.Bytes);
+        return true;
+    }
+
+    private static long CountEntries(Rows rows, long rowCount) => rows.Kind switch
+    {
+        <= PrimitiveKind.Election => WaitQueueListing.Count(rows),
+        PrimitiveKind.Queue or PrimitiveKind.WorkQueue => QueueItems.HeadOf(QueuePart.Items, rows).Items,
+        PrimitiveKind.Barrier => BarrierPrimitive.ReadHead(rows).Waiting,
+        PrimitiveKind.List => ListHead.Of(rows).Count,
+        PrimitiveKind.Log => rowCount - (rows.TryGet(RecordLog.LastPositionKey, out _) ? 1 : 0),
+        _ => rowCount,
+    };
+}

@@ -1,0 +1,46 @@
+namespace Quorate.Wire;
+
+/// <summary>Operations on the set of all primitives of a partition. Their name is <see cref="InventoryQuery.Name"/>.</summary>
+internal enum InventoryOperation : byte
+{
+    /// <summary>
+    /// Lists a page of the primitives that the user may read, ordered by kind and name. <see cref="InventoryQuery"/>. Answer: Done, Int32
+    /// count; Sized position, Int64 entries and Int64 bytes for each; Sized position of the next page (empty after the last one). A
+    /// position is a primitive's Byte kind, followed by its name. A page can be empty although another one follows.
+    /// </summary>
+    List = 1,
+}
+
+/// <summary>Selects a page of primitives.</summary>
+/// <param name="Kind">The only kind to list, or the default for all kinds.</param>
+/// <param name="Prefix">The prefix of the names in UTF-8.</param>
+/// <param name="From">The lowest position to list.</param>
+/// <param name="Max">The maximum number of primitives. A member lists at most <see cref="MaxPage"/>.</param>
+internal readonly record struct InventoryQuery(PrimitiveKind Kind, byte[] Prefix, byte[] From, int Max)
+{
+    public const string Name = "primitives";
+
+    /// <summary>The number of primitives with the longest names that fit into 256 KiB.</summary>
+    public const int MaxPage = 480;
+
+    public void Write(ByteWriter into)
+    {
+        into.Byte((byte)Kind);
+        into.Sized(Prefix);
+        into.Sized(From);
+        into.Int32(Max);
+    }
+
+    /// <returns>The query, or <see langword="null"/> if it is malformed.</returns>
+    public static InventoryQuery? Read(ReadOnlySpan<byte> arguments)
+    {
+        var r = new ByteReader(arguments);
+        var kind = (PrimitiveKind)r.Byte();
+        ReadOnlySpan<byte> prefix = r.Sized(), from = r.Sized();
+        int max = r.Int32();
+        return r.Ok && r.AtEnd && max > 0 && IsPrefix(prefix) && from.Length <= 1 + PrimitiveRequest.MaxNameBytes
+            ? new(kind, prefix.ToArray(), from.ToArray(), Math.Min(max, MaxPage)) : null;
+    }
+
+    public static bool IsPrefix(ReadOnlySpan<byte> prefix) => prefix.Length <= PrimitiveRequest.MaxNameBytes && !prefix.Contains((byte)0);
+}
