@@ -11,7 +11,14 @@ internal static class Examples
             "quorate lock nightly-report -- ./report.sh --all",
             "quorate lock deploy --wait 60 -- sh -c 'echo \"my fencing token is $QUORATE_FENCE\"'",
         ],
-        "quorate holder" or "quorate holder lock" => ["quorate holder lock deploy", "quorate holder lock deploy --json"],
+        "quorate holder" or "quorate holder lock" => ["quorate holder lock deploy", "quorate holder lock deploy --all --json"],
+        "quorate holder reader-writer-lock" => ["quorate holder reader-writer-lock catalog --all"],
+        "quorate holder semaphore" => ["quorate holder semaphore uploads --all"],
+        "quorate holder election" => ["quorate holder election scheduler --all"],
+        "quorate list" => ["quorate list", "quorate list --group orders --kind map --prefix eu/ --json"],
+        "quorate delete" => ["quorate delete map settings", "quorate delete work-queue mails --group orders --yes"],
+        "quorate counter get" => ["quorate counter get visits"],
+        "quorate queue count" => ["quorate queue count mails"],
         "quorate map" or "quorate map put" or "quorate map get" =>
         [
             "quorate map put settings color blue", "quorate map put settings limits '{\"rate\":5}'", "quorate map get settings color",
@@ -60,7 +67,7 @@ internal static class Examples
         "quorate counter" or "quorate counter add" => ["quorate counter add visits", "quorate counter add visits 10"],
         "quorate queue" or "quorate queue list" => ["quorate queue list mails", "quorate queue dead list mails"],
         "quorate queue dead" or "quorate queue dead list" => ["quorate queue dead list mails", "quorate queue dead list mails --json"],
-        "quorate queue dead retry" => ["quorate queue dead retry mails 4294967301 4294967305"],
+        "quorate queue dead retry" => ["quorate queue dead retry mails 4294967301 4294967305", "quorate queue dead retry mails --all"],
         "quorate queue dead remove" => ["quorate queue dead remove mails 4294967301"],
         _ => OfCommandName(path[(path.LastIndexOf(' ') + 1)..]),
     };

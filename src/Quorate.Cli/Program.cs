@@ -39,6 +39,7 @@ internal static class Program
         {
             new HelpOption(), version, ServeCommand.Create(), DevCommand.Create(), StatusCommand.Create(), MembersCommand.Create(),
                 GroupsCommand.Create(),
+                PrimitiveCommands.List(), PrimitiveCommands.Delete(),
                 LockCommand.Create(), HolderCommand.Create(), MapCommand.Create(), CounterCommand.Create(), GossipCommand.Create(),
                 QueueCommand.Create(), MessageCommands.Publish(), MessageCommands.Subscribe(),
                 ShellCommand.Create(), Backup.BackupCommand.Create(),

@@ -3,7 +3,7 @@ using System.Globalization;
 
 namespace Quorate.Cli.Data;
 
-/// <summary>Implements <c>quorate counter add</c>.</summary>
+/// <summary>Implements <c>quorate counter</c>.</summary>
 internal static class CounterCommand
 {
     public static Command Create()
@@ -20,11 +20,25 @@ internal static class CounterCommand
         {
             var counter = options.GroupOf(parsed, client).GetCounter(parsed.GetValue(name)!);
             long by = parsed.GetValue(amount);
-            long value = await (by == 0 ? counter.GetAsync(cancelled) : counter.AddAsync(by, cancelled));
-            if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteNumber("value", value));
-            else Console.WriteLine(value.ToString(CultureInfo.InvariantCulture));
-            return 0;
+            return Print(await (by == 0 ? counter.GetAsync(cancelled) : counter.AddAsync(by, cancelled)), options.IsJson(parsed));
         });
-        return new Command("counter", "Update a distributed counter.") { add };
+        return new Command("counter", "Read or update a distributed counter.") { add, Get() };
+    }
+
+    private static Command Get()
+    {
+        var name = new Argument<string>("NAME") { Description = "Name of the counter" };
+        var get = new Command("get", "Print the value of a counter. A counter starts at 0.") { name };
+        var options = new ClientCommandOptions(get, hasGroup: true);
+        options.SetAction(get, new TimeoutOption(get), async (parsed, client, cancelled) =>
+            Print(await options.GroupOf(parsed, client).GetCounter(parsed.GetValue(name)!).GetAsync(cancelled), options.IsJson(parsed)));
+        return get;
+    }
+
+    private static int Print(long value, bool isJson)
+    {
+        if (isJson) DataOutput.WriteLine(json => json.WriteNumber("value", value));
+        else Console.WriteLine(value.ToString(CultureInfo.InvariantCulture));
+        return 0;
     }
 }

@@ -1,37 +1,67 @@
 using System.CommandLine;
-using System.Globalization;
+using Quorate.Client;
+using Quorate.Commands;
 using Quorate.Http.Data;
 
 namespace Quorate.Cli.Data;
 
-/// <summary>Implements <c>quorate holder lock</c>.</summary>
+/// <summary>Implements <c>quorate holder</c>.</summary>
 internal static class HolderCommand
 {
-    public static Command Create()
+    public static Command Create() => new("holder", "Show the holders and waiters of a lock, a semaphore or an election.")
     {
-        var name = new Argument<string>("NAME") { Description = "Name of the lock" };
-        var command = new Command("lock",
-            "Show the holder of a lock, its fencing token and the acquisition time. Exits with 3 if the lock is free.") { name };
+        Of(QuoratePrimitiveKind.Lock, "the holder of a lock, its fencing token and the acquisition time"),
+        Of(QuoratePrimitiveKind.ReaderWriterLock, "the readers or the writer of a reader-writer lock"),
+        Of(QuoratePrimitiveKind.Semaphore, "the holders of a semaphore"),
+        Of(QuoratePrimitiveKind.Election, "the leader of an election"),
+    };
+
+    private static Command Of(QuoratePrimitiveKind kind, string subject)
+    {
+        var name = new Argument<string>("NAME") { Description = "Name of the " + KindNames.Of(kind) };
+        var all = Flag.Switch("--all", "List the holders and the waiters, with their sessions");
+        var command = new Command(KindNames.Of(kind), $"Show {subject}. Exits with 3 if there is none.") { name, all };
         var options = new ClientCommandOptions(command, hasGroup: true);
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
-            string asked = parsed.GetValue(name)!;
-            if (await options.GroupOf(parsed, client).GetLock(asked).GetHolderAsync(cancelled) is not { } holder)
-                return Program.Fail($"lock {asked} is not held", ClientCommandOptions.NotFound);
-            string since = holder.Since.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture);
-            if (!options.IsJson(parsed))
-            {
-                Console.WriteLine($"{DataOutput.Sanitize(holder.Name)}, token {EntryJson.VersionOf(holder.Token)}, since {since}");
-                return 0;
-            }
-            DataOutput.WriteLine(json =>
-            {
-                json.WriteString("name", holder.Name);
-                json.WriteString("token", EntryJson.VersionOf(holder.Token));
-                json.WriteString("since", since);
-            });
-            return 0;
+            var (group, asked, isJson) = (options.GroupOf(parsed, client), parsed.GetValue(name)!, options.IsJson(parsed));
+            bool isFound = kind == QuoratePrimitiveKind.Lock && !parsed.GetValue(all)
+                ? PrintHolder(await group.GetLock(asked).GetHolderAsync(cancelled), isJson)
+                : await PrintRequestsAsync(group.ListLockRequestsAsync(kind, asked, cancelled), parsed.GetValue(all), isJson);
+            return isFound ? 0 : Program.Fail($"{command.Name} {asked} is not held", ClientCommandOptions.NotFound);
         });
-        return new Command("holder", "Show the current holder of a lock.") { command };
+        return command;
     }
+
+    /// <summary>Prints the short form, which scripts rely on and which members of every release support.</summary>
+    private static bool PrintHolder(Holder? holder, bool isJson)
+    {
+        if (holder is null) return false;
+        if (!isJson) Console.WriteLine($"{DataOutput.Sanitize(holder.Name)}, {DescribeGrant(holder.Token, holder.Since)}");
+        else DataOutput.WriteLine(json =>
+        {
+            json.WriteString("name", holder.Name);
+            json.WriteString("token", EntryJson.VersionOf(holder.Token));
+            json.WriteString("since", InventoryJson.TimeOf(holder.Since));
+        });
+        return true;
+    }
+
+    private static async Task<bool> PrintRequestsAsync(IAsyncEnumerable<LockRequestInfo> requests, bool withWaiters, bool isJson)
+    {
+        bool isFound = false;
+        await foreach (var request in requests)
+        {
+            if (!request.IsHeld && !withWaiters) break;
+            isFound = true;
+            string state = request is { Token: { } token, Since: { } since } ? DescribeGrant(token, since) : "waiting";
+            string owner = request.SessionId is { } session ? "session " + InventoryJson.SessionOf(session) : "lease";
+            if (isJson) DataOutput.WriteLine(json => InventoryJson.Write(json, request));
+            else Console.WriteLine($"{DataOutput.Sanitize(request.Name)}, {state}, {owner}{(request.IsShared ? ", shared" : "")}");
+        }
+        return isFound;
+    }
+
+    private static string DescribeGrant(long token, DateTimeOffset since) =>
+        $"token {EntryJson.VersionOf(token)}, since {InventoryJson.TimeOf(since)}";
 }

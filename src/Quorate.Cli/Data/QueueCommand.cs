@@ -1,5 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
+using Quorate.Client;
+using Quorate.Commands;
 using Quorate.Http.Data;
 
 namespace Quorate.Cli.Data;
@@ -11,18 +13,37 @@ internal static class QueueCommand
 
     public static Command Create() => new("queue", "Inspect a work queue, and retry or remove its dead letters.")
     {
+        Count(),
         List($"List the items of a work queue without taking them. {Columns}", static queue => queue),
         new Command("dead", "List, retry and remove the items that have failed too often.")
         {
             List($"List the dead letters of a work queue. {Columns}", static queue => queue.DeadLetters),
             Change("retry", "Move dead letters back to their queue, and reset their attempts.", "retried",
-                "does not exist, or a worker has taken it", static (queue, id, cancelled) => queue.RetryDeadLetterAsync(id, cancelled)),
+                "does not exist, or a worker has taken it", static (queue, id, cancelled) => queue.RetryDeadLetterAsync(id, cancelled),
+                static (queue, cancelled) => queue.RetryAllDeadLettersAsync(cancelled)),
             Change("remove", "Remove dead letters.", "removed",
-                "does not exist", static (queue, id, cancelled) => queue.DeadLetters.RemoveAsync(id, cancelled)),
+                "does not exist", static (queue, id, cancelled) => queue.DeadLetters.RemoveAsync(id, cancelled),
+                static (queue, cancelled) => ((ConnectedWorkQueue<byte[]>)queue.DeadLetters).ClearAsync(cancelled)),
         },
     };
 
     private static Argument<string> Name() => new("NAME") { Description = "Name of the work queue" };
+
+    private static Command Count()
+    {
+        var name = Name();
+        var command = new Command("count", "Print the number of uncompleted items and of dead letters.") { name };
+        var options = new ClientCommandOptions(command, hasGroup: true);
+        options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
+        {
+            var queue = options.GroupOf(parsed, client).GetWorkQueue<byte[]>(parsed.GetValue(name)!);
+            long items = await queue.CountAsync(cancelled), dead = await queue.DeadLetters.CountAsync(cancelled);
+            if (options.IsJson(parsed)) DataOutput.WriteLine(json => InventoryJson.WriteDepth(json, items, dead));
+            else Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"items {items}, dead letters {dead}"));
+            return 0;
+        });
+        return command;
+    }
 
     private static Command List(string description, Func<QuorateWorkQueue<byte[]>, QuorateWorkQueue<byte[]>> partOf)
     {
@@ -47,28 +68,31 @@ internal static class QueueCommand
                 $"{item.Id}\t{state}\t{item.Attempts}\t{DataOutput.FormatValue(item.Value)}\t{DataOutput.Sanitize(item.LastError ?? "")}"));
             return;
         }
-        DataOutput.WriteLine(json =>
-        {
-            json.WriteString("id", EntryJson.VersionOf(item.Id));
-            json.WriteString("state", state);
-            json.WriteNumber("attempts", item.Attempts);
-            JsonText.WriteValue(json, item.Value);
-            if (item.LastError is { } error) json.WriteString("error", error);
-        });
+        DataOutput.WriteLine(json => InventoryJson.Write(json, item));
     }
 
     /// <param name="field">The name of the JSON field that says whether the change was made.</param>
     /// <param name="failure">The reason why the change was not made.</param>
     private static Command Change(string verb, string description, string field, string failure,
-        Func<QuorateWorkQueue<byte[]>, long, CancellationToken, Task<bool>> run)
+        Func<QuorateWorkQueue<byte[]>, long, CancellationToken, Task<bool>> run,
+        Func<QuorateWorkQueue<byte[]>, CancellationToken, Task<long>> runAll)
     {
         var name = Name();
-        var ids = new Argument<long[]>("ID") { Description = "Ids of the dead letters", Arity = ArgumentArity.OneOrMore };
-        var command = new Command(verb, $"{description} Exits with 3 if one of them {failure}.") { name, ids };
+        var ids = new Argument<long[]>("ID") { Description = "Ids of the dead letters", Arity = ArgumentArity.ZeroOrMore };
+        var all = Flag.Switch("--all", "Select all dead letters instead of ids, and print their number");
+        var command = new Command(verb, $"{description} Exits with 3 if one of them {failure}.") { name, ids, all };
         var options = new ClientCommandOptions(command, hasGroup: true);
         options.SetAction(command, new TimeoutOption(command), async (parsed, client, cancelled) =>
         {
             var queue = options.GroupOf(parsed, client).GetWorkQueue<byte[]>(parsed.GetValue(name)!);
+            if (parsed.GetValue(all) == parsed.GetValue(ids) is [_, ..]) throw new CommandException("specify either ids or --all");
+            if (parsed.GetValue(all))
+            {
+                long count = await runAll(queue, cancelled);
+                if (options.IsJson(parsed)) DataOutput.WriteLine(json => json.WriteNumber("count", count));
+                else Console.WriteLine(string.Create(CultureInfo.InvariantCulture, $"{field} {count}"));
+                return 0;
+            }
             int code = 0;
             foreach (long id in parsed.GetValue(ids)!)
             {

@@ -65,7 +65,7 @@ internal static class ShellCommand
     private static Command Root() => Program.WithExamples(new Command("quorate", "Commands for a running cluster.")
     {
         new System.CommandLine.Help.HelpOption(), MapCommand.Create(), CounterCommand.Create(), LockCommand.Create(),
-            HolderCommand.Create(), QueueCommand.Create(),
+            HolderCommand.Create(), QueueCommand.Create(), PrimitiveCommands.List(), PrimitiveCommands.Delete(),
         MessageCommands.Publish(), MessageCommands.Subscribe(),
         StatusCommand.Create(), MembersCommand.Create(), GroupsCommand.Create(), RingCommand.Create(), TransferCommand.Create(),
     }, ExamplesOf);

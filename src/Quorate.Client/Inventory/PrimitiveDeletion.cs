@@ -10,8 +10,9 @@ internal static class PrimitiveDeletion
 {
     private const string Verb = "delete";
 
-    /// <summary>The number of removals that are sent to a gossip group at once.</summary>
-    private const int GossipBatch = 128;
+    /// <summary>Determines whether a deletion can remove anything. For the other kinds, it is refused or has nothing to do.</summary>
+    public static bool RemovesData(QuoratePrimitiveKind kind) =>
+        !KindNames.HasHolders(kind) && kind is not (QuoratePrimitiveKind.Barrier or QuoratePrimitiveKind.IdGenerator);
 
     /// <returns><see langword="false"/> if there was nothing to delete.</returns>
     public static async Task<bool> RunAsync(
@@ -30,7 +31,7 @@ internal static class PrimitiveDeletion
                 $"Cannot delete the id generator \"{name}\": it stores only its highest id, and would repeat its ids without that."),
             PrimitiveKind.Queue or PrimitiveKind.WorkQueue => ClearQueueAsync(rows, cancellationToken),
             PrimitiveKind.List => ClearListAsync(rows, cancellationToken),
-            PrimitiveKind.Own => RepeatAsync(rows, (byte)CustomOperation.Clear, [], cancellationToken),
+            PrimitiveKind.Own => RowRemoval.RepeatAsync(rows, (byte)CustomOperation.Clear, [], cancellationToken),
             PrimitiveKind.Log => rows.RemoveAsync([1], [2], Verb, cancellationToken),
             _ => rows.RemoveAsync([], [], Verb, cancellationToken),
         }).ConfigureAwait(false) > 0;
@@ -41,20 +42,11 @@ internal static class PrimitiveDeletion
     {
         if (KindNames.CodeOf(kind, isGossip: true) is not { } code) return false;
         var rows = new GossipRows(group, code, name);
-        var keys = new List<byte[]>();
-        await foreach (var (key, _) in rows.ListAsync(cancellationToken).ConfigureAwait(false))
+        return await Batches.CountAsync(rows.ListAsync(cancellationToken), static entry => entry.Key, async key =>
         {
-            if (keys.Count == GossipBatch)
-            {
-                await RemoveKeysAsync().ConfigureAwait(false);
-                keys.Clear();
-            }
-            keys.Add(key);
-        }
-        await RemoveKeysAsync().ConfigureAwait(false);
-        return keys.Count > 0;
-
-        Task RemoveKeysAsync() => Task.WhenAll(keys.Select(key => rows.ChangeAsync(key, null, null, cancellationToken)));
+            await rows.ChangeAsync(key, null, null, cancellationToken).ConfigureAwait(false);
+            return true;
+        }).ConfigureAwait(false) > 0;
     }
 
     /// <summary>A wait queue without requests has no rows. Nothing is written, so a request that arrives meanwhile is unaffected.</summary>
@@ -78,9 +70,13 @@ internal static class PrimitiveDeletion
     }
 
     /// <summary>Removes the dead letters last, because an item can become one until it is removed.</summary>
-    private static async Task<long> ClearQueueAsync(DataRows rows, CancellationToken cancellationToken) =>
-        await RepeatAsync(rows, (byte)QueueOperation.Clear, [(byte)QueuePart.Items], cancellationToken).ConfigureAwait(false)
-        + await RepeatAsync(rows, (byte)QueueOperation.Clear, [(byte)QueuePart.DeadLetters], cancellationToken).ConfigureAwait(false);
+    private static async Task<long> ClearQueueAsync(DataRows rows, CancellationToken cancellationToken)
+    {
+        var items = new ConnectedWorkQueue<byte[]>(rows.Client, rows, QueuePart.Items, new WorkQueueOptions());
+        await items.CountAsync(cancellationToken).ConfigureAwait(false); // waits for the prepared transactions that add items
+        return await items.ClearAsync(cancellationToken).ConfigureAwait(false)
+            + await ((ConnectedWorkQueue<byte[]>)items.DeadLetters).ClearAsync(cancellationToken).ConfigureAwait(false);
+    }
 
     private static async Task<long> ClearListAsync(DataRows rows, CancellationToken cancellationToken)
     {
@@ -88,20 +84,6 @@ internal static class PrimitiveDeletion
         long count = await list.CountAsync(cancellationToken).ConfigureAwait(false);
         await list.DeleteAsync(cancellationToken).ConfigureAwait(false);
         return count;
-    }
-
-    /// <summary>Repeats a command until it removes nothing, and returns the total that it has removed.</summary>
-    private static async Task<long> RepeatAsync(DataRows rows, byte operation, byte[] arguments, CancellationToken cancellationToken)
-    {
-        for (long total = 0; ;)
-        {
-            var call = rows.Begin();
-            call.Arguments.Bytes(arguments);
-            await rows.RunAsync(call, (DataOperation)operation, Verb, cancellationToken).ConfigureAwait(false);
-            long removed = call.EndWithNumber();
-            if (removed == 0) return total;
-            total += removed;
-        }
     }
 }
 

@@ -52,8 +52,10 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         await SendAsync(call, QueueOperation.AddMany, "add_range", cancellationToken).ConfigureAwait(false);
     }
 
-    public override async IAsyncEnumerable<WorkItemInfo<T>> ReadAllAsync(
-        [EnumeratorCancellation] CancellationToken cancellationToken = default)
+    public override IAsyncEnumerable<WorkItemInfo<T>> ReadAllAsync(CancellationToken cancellationToken = default) =>
+        ReadFromAsync(0, cancellationToken);
+
+    public async IAsyncEnumerable<WorkItemInfo<T>> ReadFromAsync(long firstId, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
         var view = rows.InThisCluster();
         var items = new List<WorkItemInfo<T>>();
@@ -61,7 +63,7 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         {
             var call = view.Begin();
             call.Arguments.Byte((byte)part);
-            call.Arguments.Int64(items is [.., var last] ? last.Id + 1 : 0);
+            call.Arguments.Int64(items is [.., var last] ? last.Id + 1 : firstId);
             await view.RunAsync(call, (DataOperation)QueueOperation.List, "read", cancellationToken).ConfigureAwait(false);
             hasMore = ReadPage(call.Bytes, items);
             call.Recycle();
@@ -81,9 +83,16 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
     public override async Task<bool> RetryDeadLetterAsync(long id, CancellationToken cancellationToken = default)
     {
         var call = rows.Begin();
-        call.Generation = client.Generation;
+        if (call.Generation == 0) call.Generation = client.Generation;
         call.Arguments.Int64(id);
         return await SendAsync(call, QueueOperation.Requeue, "retry_dead_letter", cancellationToken).ConfigureAwait(false);
+    }
+
+    public override Task<long> RetryAllDeadLettersAsync(CancellationToken cancellationToken = default)
+    {
+        var dead = new ConnectedWorkQueue<byte[]>(client, rows.InThisCluster(), QueuePart.DeadLetters, options);
+        return Batches.CountAsync(dead.ReadAllAsync(cancellationToken), static item => item.Id,
+            id => dead.RetryDeadLetterAsync(id, cancellationToken));
     }
 
     public override async Task<long> CountAsync(CancellationToken cancellationToken = default)
@@ -94,16 +103,11 @@ internal sealed partial class ConnectedWorkQueue<T>(PartitionClient client, Data
         return call.EndWithNumber();
     }
 
-    public override async Task DeleteAsync(CancellationToken cancellationToken = default)
-    {
-        for (long removed = 1; removed > 0;)
-        {
-            var call = rows.Begin();
-            call.Arguments.Byte((byte)part);
-            await RunAsync(call, QueueOperation.Clear, "delete", cancellationToken).ConfigureAwait(false);
-            removed = call.EndWithNumber();
-        }
-    }
+    public override Task DeleteAsync(CancellationToken cancellationToken = default) => ClearAsync(cancellationToken);
+
+    /// <summary>Removes all items of this part, and returns their number.</summary>
+    public Task<long> ClearAsync(CancellationToken cancellationToken) =>
+        RowRemoval.RepeatAsync(rows, (byte)QueueOperation.Clear, [(byte)part], cancellationToken);
 
     public override async Task<WorkItem<T>> TakeAsync(CancellationToken cancellationToken = default) =>
         await TakeItemAsync(cancellationToken).ConfigureAwait(false);

@@ -76,6 +76,12 @@ public abstract class QuorateWorkQueue<T> : QuorateData<QuorateWorkQueue<T>>
     public virtual Task<bool> RetryDeadLetterAsync(long id, CancellationToken cancellationToken = default) =>
         throw new NotSupportedException();
 
+    /// <summary>Moves all dead letters back to the queue, except those that a worker holds, and resets their attempts.</summary>
+    /// <remarks>Each item is moved separately and at most once. If the call fails, some of the items may have been moved.</remarks>
+    /// <param name="cancellationToken">A token that cancels the call.</param>
+    /// <returns>The number of items that were moved.</returns>
+    public virtual Task<long> RetryAllDeadLettersAsync(CancellationToken cancellationToken = default) => throw new NotSupportedException();
+
     /// <summary>Gets the dead-letter queue, which holds the items that have failed the maximum number of attempts.</summary>
     /// <remarks>
     /// You can count, list, remove, take and complete dead letters like other items. <see cref="RetryDeadLetterAsync"/> and

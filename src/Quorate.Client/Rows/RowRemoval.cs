@@ -27,6 +27,20 @@ internal static class RowRemoval
         }
     }
 
+    /// <summary>Repeats a command until it removes nothing, and returns the total that it has removed.</summary>
+    public static async Task<long> RepeatAsync(DataRows rows, byte operation, byte[] arguments, CancellationToken cancellationToken)
+    {
+        for (long total = 0; ;)
+        {
+            var call = rows.Begin();
+            call.Arguments.Bytes(arguments);
+            await rows.RunAsync(call, (DataOperation)operation, "delete", cancellationToken).ConfigureAwait(false);
+            long removed = call.EndWithNumber();
+            if (removed == 0) return total;
+            total += removed;
+        }
+    }
+
     private static async Task CheckAvailableAsync(DataRows part, CancellationToken cancellationToken)
     {
         try

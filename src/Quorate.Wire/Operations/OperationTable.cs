@@ -260,6 +260,11 @@ internal static class OperationTable
             Http(maps, Permission.Write, ServesData, HttpVerb.Put, HttpVerb.Delete);
             Http(counters, Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http(counters, Permission.ReadAndWrite, ServesData, HttpVerb.Post);
+            Http("/api/queues/{**key}", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http("/api/queues/{**key}", Permission.Write, ServesData, HttpVerb.Post, HttpVerb.Delete);
+            Http("/api/primitives", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http("/api/primitives/{**key}", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http("/api/primitives/{**key}", Permission.Write, ServesData, HttpVerb.Delete);
             Http(locks, Permission.ReadOrHold, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http(locks, Permission.Hold, ServesData, HttpVerb.Post, HttpVerb.Put, HttpVerb.Delete);
             Http("/registers/{**key}", Permission.None, None, HttpVerb.Get, HttpVerb.Head);

@@ -69,7 +69,8 @@ public class MapQuorateTests
                 Assert.Equal(200, await CodeAsync(client, HttpMethod.Get, "/quorate" + path));
             Assert.Equal(404, await CodeAsync(client, HttpMethod.Get, "/quorate/nothing"));
             Assert.Equal(405, await CodeAsync(client, HttpMethod.Post, "/quorate/health"));
-            const string routes = "available routes: /api/members, /api/maps/NAME/KEY, /api/counters/NAME, /api/locks/NAME, /api/groups, "
+            const string routes = "available routes: /api/members, /api/maps/NAME/KEY, /api/counters/NAME, /api/queues/NAME, "
+                + "/api/primitives, /api/primitives/KIND/NAME, /api/locks/NAME, /api/groups, "
                 + "/api/openapi.json, /health/safe-to-stop, /health, /health/live, /health/ready, /metrics and /api/status\n";
             Assert.Equal(routes, await client.GetStringAsync("/quorate"));
             var aside = await SendAsync(client, HttpMethod.Get, "/quorate", ("Accept", "text/html"));

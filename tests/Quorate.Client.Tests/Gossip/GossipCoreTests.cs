@@ -31,6 +31,16 @@ public sealed class GossipCoreTests
     }
 
     [Fact]
+    public void An_older_member_is_not_sent_a_listing_that_would_close_the_connection()
+    {
+        var listing = Submit(GossipFrame.Inventory);
+        Submit(GossipFrame.Read);
+        Serve();
+        Assert.Equal("answered", listing.Outcome);
+        Assert.Equal((byte)GossipFrame.Read, Assert.Single(TakeFrames())[0]);
+    }
+
+    [Fact]
     public void A_stalled_member_is_dropped_although_every_call_was_canceled()
     {
         var call = Submit(GossipFrame.Write);

@@ -17,6 +17,8 @@ public sealed class FullMemoryTests
         await using var client = QuorateClient.Create(member.ZooKeeper);
         var row = client.GetCustom("resize", "a");
         await row.AskAsync<int, int>(100);
+        await Task.WhenAll(client.GetCustom("resize", "b").AskAsync<int, int>(1), client.GetList<int>("resize/b").AddAsync(1),
+            client.GetWorkQueue<int>("resize/b").AddAsync(1), client.GetSet<int>("resize/b").AddAsync(1));
         await Assert.ThrowsAsync<QuorateUnavailableException>(async () =>
         {
             for (int i = 0; i < 1_000; i++) await client.GetMap<int, byte[]>("filler").SetAsync(i, new byte[100_000]);
@@ -24,6 +26,8 @@ public sealed class FullMemoryTests
 
         var full = await Assert.ThrowsAsync<QuorateUnavailableException>(() => row.AskAsync<int, int>(101));
         Assert.Contains("memory", full.Message, StringComparison.Ordinal);
+        await foreach (var one in client.ListPrimitivesAsync("resize/b"))
+            Assert.True(await client.DeletePrimitiveAsync(one.Kind, one.Name));
         Assert.Equal(100, await row.AskAsync<int, int>(100));
         Assert.Equal(100, await row.AskAsync<int, int>(50));
         Assert.Equal(50, await row.AskAsync<int, int>(0));

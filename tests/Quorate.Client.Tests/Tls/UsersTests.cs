@@ -37,6 +37,25 @@ public sealed class UsersTests : IAsyncLifetime
     private static async Task<string> Refusal(Func<Task> asked) => (await Assert.ThrowsAsync<QuorateNotAllowedException>(asked)).Message;
 
     [Fact]
+    public async Task A_user_lists_only_readable_primitives_and_deletes_only_writable_ones()
+    {
+        await using var admin = QuorateClient.Create(_member.ZooKeeper + ";user=admin;password=right");
+        await using var ann = QuorateClient.Create(_member.ZooKeeper + ";user=ann;password=right");
+        await using var intake = QuorateClient.Create(_member.ZooKeeper + ";user=intake;password=right");
+        await admin.Groups.CreateAsync("g", new QuorateGroupOptions { Protocol = "gossip" });
+        foreach (string name in new[] { "jobs", "orders-1", "prices" })
+            await Task.WhenAll(admin.GetCounter(name).AddAsync(1), admin.GetGossip("g").GetCounter(name).AddAsync(1));
+        foreach (string group in new[] { "default", "g" })
+        {
+            Assert.Equal("orders-1", (await ann.GetGroup(group).ListPrimitivesAsync().SingleAsync()).Name);
+            Assert.Empty(await intake.GetGroup(group).ListPrimitivesAsync().ToListAsync());
+            await Refusal(() => ann.GetGroup(group).DeletePrimitiveAsync(QuoratePrimitiveKind.Counter, "prices"));
+            Assert.True(await ann.GetGroup(group).DeletePrimitiveAsync(QuoratePrimitiveKind.Counter, "orders-1"));
+        }
+        await Refusal(() => ann.DeletePrimitiveAsync(QuoratePrimitiveKind.Custom, "orders/a"));
+    }
+
+    [Fact]
     public async Task A_user_does_what_he_has_a_right_to_and_is_told_what_is_missing()
     {
         await using var ann = QuorateClient.Create(_member.ZooKeeper + ";user=ann;password=right");

@@ -166,6 +166,8 @@ internal sealed class Partition : IApplySink
         Assert.True(restored.EndRestore());
         Assert.Equal(digest, restored.Digest);
         Assert.Equal(rows, restored.RowCount);
+        InventoryTests.AssertSizes(Leader);
+        InventoryTests.AssertSizes(restored);
         if (applyBetween == 0) Follower = restored;
     }
 

@@ -21,12 +21,18 @@ internal sealed class DataApi
         var answers = new DataRequestRunner(MaxConcurrentRequests);
         var maps = new MapApi(member, answers, new MapWatch(member, new DataRequestRunner(memory.HttpStreams)));
         var mapAnswer = new Uploads(memory.HttpBodies).Wrap(maps.HandleAsync, MapApi.MaxBodyBytes);
+        var primitives = new PrimitiveApi(member);
         var locks = new LockApi(member, answers, new DataRequestRunner(MaxLockWaits));
         Routes =
         [
             new("/api/maps/" + HttpRoute.CatchAll, mapAnswer) { DisplayPathOverride = "/api/maps/NAME/KEY" },
             new("/api/counters/" + HttpRoute.CatchAll,
                 answers.Wrap(context => CountAsync(context, member))) { DisplayPathOverride = "/api/counters/NAME" },
+            new("/api/queues/" + HttpRoute.CatchAll,
+                answers.Wrap(new QueueApi(member).HandleAsync)) { DisplayPathOverride = "/api/queues/NAME" },
+            new("/api/primitives", answers.Wrap(primitives.ListAsync)),
+            new("/api/primitives/" + HttpRoute.CatchAll,
+                answers.Wrap(primitives.HandleOneAsync)) { DisplayPathOverride = "/api/primitives/KIND/NAME" },
             new("/api/locks/" + HttpRoute.CatchAll, locks.HandleAsync) { DisplayPathOverride = "/api/locks/NAME" },
             new("/api/groups", answers.Wrap(context => ListGroupsAsync(context, member))),
             new(OpenApi.Path, OpenApi.HandleAsync),

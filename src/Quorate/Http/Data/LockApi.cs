@@ -15,7 +15,11 @@ internal sealed class LockApi(MemberClient member, DataRequestRunner answers, Da
     /// <summary>Dispatches a request. Acquisitions may wait, so they have a separate concurrency limit.</summary>
     public Task HandleAsync(HttpContext context) =>
         HttpMethods.IsPost(context.Request.Method) ? waits.RunAsync(context, AcquireAsync)
-            : answers.RunAsync(context, HandleImmediateAsync);
+            : answers.RunAsync(context, DispatchImmediateAsync);
+
+    private Task DispatchImmediateAsync(HttpContext context) =>
+        context.Request.Method is "GET" or "HEAD" && DataPath.Of(context) is { Key: "requests" } path
+            ? new PrimitiveApi(member).ListRequestsAsync(context, path.Name) : HandleImmediateAsync(context);
 
     private async Task AcquireAsync(HttpContext context)
     {
@@ -58,7 +62,7 @@ internal sealed class LockApi(MemberClient member, DataRequestRunner answers, Da
         {
             json.WriteString("holder", holder.Name);
             json.WriteString("fence", EntryJson.VersionOf(holder.Token));
-            json.WriteString("since", holder.Since.UtcDateTime.ToString("yyyy-MM-ddTHH:mm:ssZ", CultureInfo.InvariantCulture));
+            json.WriteString("since", InventoryJson.TimeOf(holder.Since));
         });
     }
 

@@ -10,8 +10,8 @@ namespace Quorate.Http.Data;
 /// </summary>
 internal sealed class MapApi(MemberClient member, DataRequestRunner answers, MapWatch watch)
 {
-    public const int MaxBodyBytes = 1024 * 1024;
-    private const int DefaultPageSize = 100, MaxEntries = 1000, PageBytes = 1024 * 1024;
+    public const int MaxBodyBytes = 1024 * 1024, PageBytes = 1024 * 1024;
+    private const int DefaultPageSize = 100, MaxEntries = 1000;
     private const string Bytes = "application/octet-stream", Json = "application/json";
 
     public Task HandleAsync(HttpContext context)
@@ -130,7 +130,7 @@ internal sealed class MapApi(MemberClient member, DataRequestRunner answers, Map
         await Reply.BytesAsync(context, 200, bytes.ToArray(), Json).ConfigureAwait(false);
     }
 
-    private static int LimitOf(string text)
+    public static int LimitOf(string text)
     {
         if (text.Length == 0) return DefaultPageSize;
         bool isNumber = int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int max);

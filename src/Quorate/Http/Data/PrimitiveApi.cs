@@ -1,0 +1,42 @@
+using Microsoft.AspNetCore.Http;
+using Quorate.Client;
+
+namespace Quorate.Http.Data;
+
+/// <summary>The HTTP API that lists and deletes primitives, and lists their holders and waiters (docs/managing.md).</summary>
+internal sealed class PrimitiveApi(MemberClient member)
+{
+    public Task ListAsync(HttpContext context)
+    {
+        string prefix = context.Request.Query["prefix"].ToString();
+        var primitives = PagesOf(context).ReadFromAsync(JsonPage.BytesFrom(context), prefix, KindOf(context), CancellationToken.None);
+        return JsonPage.SendAsync(context, "primitives", primitives, static one => Convert.ToHexStringLower(one.Position),
+            static (json, one) => InventoryJson.Write(json, one.Primitive));
+    }
+
+    /// <summary>Describes or deletes one primitive. A broken connection does not interrupt the deletion.</summary>
+    public async Task HandleOneAsync(HttpContext context)
+    {
+        var path = DataPath.Of(context);
+        var kind = KindNames.Parse(path.Name);
+        string name = path.Key ?? throw new FormatException("the name is missing: /api/primitives/KIND/NAME");
+        bool deletes = HttpMethods.IsDelete(context.Request.Method);
+        if (deletes && await member.GroupOf(context).DeletePrimitiveAsync(kind, name).ConfigureAwait(false))
+            context.Response.StatusCode = StatusCodes.Status204NoContent;
+        else if (!deletes && await PagesOf(context).FindAsync(kind, name, CancellationToken.None).ConfigureAwait(false) is { } found)
+            await MapApi.SendAsync(context, json => InventoryJson.Write(json, found)).ConfigureAwait(false);
+        else await Reply.ErrorAsync(context, 404, $"the {path.Name} does not exist or is empty").ConfigureAwait(false);
+    }
+
+    public Task ListRequestsAsync(HttpContext context, string name)
+    {
+        var pages = new LockRequestPages(member.GroupOf(context), KindOf(context) ?? QuoratePrimitiveKind.Lock, name);
+        return JsonPage.SendAsync(context, "requests", pages.ReadFromAsync(JsonPage.NumberFrom(context), CancellationToken.None),
+            static one => EntryJson.VersionOf(one.Position), static (json, one) => InventoryJson.Write(json, one.Request));
+    }
+
+    private PrimitivePages PagesOf(HttpContext context) => new(member.Open(), member.GroupOf(context).Name);
+
+    private static QuoratePrimitiveKind? KindOf(HttpContext context) =>
+        context.Request.Query["kind"].ToString() is { Length: > 0 } kind ? KindNames.Parse(kind) : null;
+}
