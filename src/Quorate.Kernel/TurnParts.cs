@@ -29,11 +29,14 @@ internal interface ITurnWatch
 {
     /// <summary>Enters a phase, and returns the previous one.</summary>
     TurnPart Enter(TurnPart part);
+
+    /// <summary>Records that an operation, which began in the turn at the specified monotonic time, completes in this turn.</summary>
+    void Complete(TimedOperation operation, long sinceMicros);
 }
 
 /// <summary>
-/// Lets deterministic code report its current phase, so that a slow turn can be explained. Each thread has its own watch. Simulations
-/// install none, so the calls have no effect there.
+/// Lets deterministic code report its current phase, so that a slow turn can be explained, and the operations that it completes, for the
+/// latency metrics. Each thread has its own watch. Simulations and replays install none, so the calls have no effect there.
 /// </summary>
 internal static class TurnParts
 {
@@ -42,4 +45,6 @@ internal static class TurnParts
     public static void WatchedBy(ITurnWatch? watch) => t_watch = watch;
 
     public static TurnPart Enter(TurnPart part) => t_watch?.Enter(part) ?? TurnPart.Other;
+
+    public static void Complete(TimedOperation operation, long sinceMicros) => t_watch?.Complete(operation, sinceMicros);
 }

@@ -77,6 +77,8 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
 
     public long EncodedBytes => tree.EncodedBytes + Store.EncodedBytes;
 
+    public long DataBytes => Store.DataBytes;
+
     public long RowCount => tree.RowCount + Store.Count;
 
     public byte[] Settings => tree.Settings;

@@ -51,7 +51,7 @@ internal sealed partial class Member
     /// <summary>Sends this member's load to its peers. It is called about once per second.</summary>
     public void Measured(in MeasuredLoad load)
     {
-        Loads.Send(load);
+        Loads.Send(load, Groups?.All ?? []);
         Peers?.SetLoad(load.BusyPercent);
     }
 

@@ -26,6 +26,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
 
     private long _due, _wake, _polledAt;
     private bool _linksNotified, _needsPoll;
+    private CommitTimer? _commits;
 
     public int Number => number;
     public SessionHost Sessions => sessions;
@@ -38,11 +39,15 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
 
     public ReplicaStatus Status => Host?.Status ?? default;
 
+    /// <inheritdoc cref="IMeasuredState.DataBytes"/>
+    public long DataBytes => (sessions.Machine as IMeasuredState)?.DataBytes ?? 0;
+
     /// <summary>Starts the replica.</summary>
     /// <param name="formed">The configuration at index 0.</param>
     public void Begin(Instant now, ReplicaHost host, ulong seed, ClusterConfiguration formed)
     {
         membership.Host = Host = host;
+        _commits = new CommitTimer(host.Store.Journal.Partition(number).Map);
         host.Start(now, sessions.Self, seed, formed);
         _linksNotified = linked.TryNotifyLinks(now, host);
     }
@@ -98,6 +103,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
         _linksNotified = _linksNotified || linked.TryNotifyLinks(now, Host!);
         Host!.Poll(now);
         Host.NeedsPoll = false;
+        _commits!.Observe(now, Status.Leader == sessions.Self, Status.Commit);
         if (number != 0) FollowIncarnations(now);
         membership.Poll(now);
         long wanted = Math.Min(Host.NextWake, membership.NextWake);

@@ -32,7 +32,10 @@ internal static class StatusText
             + DiskFullText(s) + DamageOf(s));
         yield return ("clients", $"{Text(s.Connections)} connections to {s.ZooKeeper}, {Text(s.Watches)} watches; "
             + $"{Text(s.Sessions)} sessions in the cluster");
+        if (s.DefaultGroupBytes is { } inDefault)
+            yield return ("data", DataOf(s, inDefault) + (s.Serving ? "" : " (may be incomplete while this member is not serving)"));
         yield return ("tree", $"{Text(s.Nodes)} znodes, {Text(s.DataBytes)} bytes");
+        if (s.CertificateExpiry is { } expiry) yield return ("TLS", CertificateOf(s, expiry));
         yield return ("cluster", VersionOf(s, verbose));
         if (verbose) yield return (s.Protocol, ProtocolDetails(s));
     }
@@ -45,6 +48,18 @@ internal static class StatusText
         null => $"member {Text(s.Id)} cannot tell whether it is safe to stop: it runs an older release, "
             + "a register group or a standalone ring",
     };
+
+    private static string DataOf(MemberStatus s, long inDefault) => s.Groups.Count == 0 ? Bytes(inDefault)
+        : (s.Groups.Any(g => g.DataBytes is null) ? "at least " : "")
+            + $"{Bytes(inDefault + s.Groups.Sum(g => g.DataBytes ?? 0))}, {Bytes(inDefault)} of it in the default group";
+
+    private static string CertificateOf(MemberStatus s, DateTimeOffset expiry)
+    {
+        var left = expiry - DateTimeOffset.Parse(s.Time, CultureInfo.InvariantCulture);
+        string when = left < TimeSpan.Zero ? "has EXPIRED" : "expires in " + (left.TotalDays >= 2 ? $"{Text(left.Days)} days"
+            : left.TotalHours >= 2 ? $"{Text((long)left.TotalHours)} hours" : $"{Text((long)left.TotalMinutes)} min");
+        return string.Create(CultureInfo.InvariantCulture, $"a certificate {when} ({expiry.UtcDateTime:yyyy-MM-dd HH:mm} UTC)");
+    }
 
     private static string MayFail(int members) => members switch
     {
@@ -79,11 +94,12 @@ internal static class StatusText
         m.Http.Length == 0 ? "none" : m.Http,
     ];
 
-    public static string[] GroupColumns { get; } = ["group", "state", "partitions", "held here", "led here", "problems"];
+    public static string[] GroupColumns { get; } = ["group", "state", "partitions", "held here", "led here", "data", "problems"];
 
     public static string[] Row(GroupStatus g) =>
     [
         g.Name, g.State + (g.Moving > 0 ? $", {Text(g.Moving)} moving" : ""), Text(g.Partitions), Text(g.Held), Text(g.Led),
+        g.DataBytes is { } bytes ? Bytes(bytes) : Unknown,
         string.Join("; ", new[] { UnavailableText(g), g.Trouble }.Where(t => t.Length > 0)),
     ];
 

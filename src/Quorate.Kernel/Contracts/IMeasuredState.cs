@@ -15,6 +15,9 @@ internal interface IMeasuredState
     /// <summary>Gets the present use without visiting rows.</summary>
     MemoryUse Memory { get; }
 
+    /// <summary>Gets the size of the keys and values of the typed primitives, without visiting rows.</summary>
+    long DataBytes => 0;
+
     /// <summary>Gets the large results of small requests that a leader has prepared and not applied yet, in bytes.</summary>
     long ExpandedBytes => 0;
 

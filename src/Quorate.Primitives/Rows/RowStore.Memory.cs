@@ -10,6 +10,8 @@ internal sealed partial class RowStore : IMeasuredState
 
     public MemoryUse Memory => _rows.Memory;
 
+    public long DataBytes => _rows.Bytes;
+
     /// <summary>A snapshot in progress remembers rows by their numbers, so no row is renumbered until it is complete.</summary>
     public bool Compact() => _rows.Compact() || (_frozen.Count == 0 && _rows.Shrink());
 

@@ -45,6 +45,9 @@ internal abstract class SessionConnection
     /// <summary>Numbered requests of this connection that are not applied here yet.</summary>
     public int Unapplied { get; internal set; }
 
+    /// <summary>Gets the time at which the write that is being applied was submitted, for the latency metrics.</summary>
+    public long WriteSubmittedAt { get; internal set; }
+
     /// <summary>The session's password in a Byzantine group, whose log holds only hashes derived from it (pbft.md §17 H4).</summary>
     internal UInt128 Secret;
 

@@ -10,6 +10,9 @@ namespace Quorate.Runtime.Health;
 /// <param name="Trouble">Everything that is wrong with the group, including what the catalog says, or an empty string.</param>
 internal sealed record GroupHealth(GroupRow Row, int MayFail, string UnsafeToStopReason, string Trouble)
 {
+    /// <summary>Gets the partitions. There are none in a gossip group, or while the group is being created or deleted.</summary>
+    public IReadOnlyList<PartitionHealth> Partitions { get; private init; } = [];
+
     public static GroupHealth Of(Member member, GroupRow row)
     {
         if (row.State != GroupState.Listed) return new GroupHealth(row, int.MaxValue, "", row.Trouble);
@@ -42,7 +45,10 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string UnsafeToSto
             row.Trouble, loss, .. Leaderless(row, partitions), .. MissingVoters(partitions),
             .. MissingCopies(row, partitions, member.Sessions.Configuration),
         ]);
-        return new GroupHealth(row, partitions.Select(static p => p.MayFail).DefaultIfEmpty(int.MaxValue).Min(), needed, trouble);
+        return new GroupHealth(row, partitions.Select(static p => p.MayFail).DefaultIfEmpty(int.MaxValue).Min(), needed, trouble)
+        {
+            Partitions = partitions,
+        };
     }
 
     private static IEnumerable<string> Leaderless(GroupRow row, PartitionHealth[] partitions)

@@ -33,6 +33,9 @@ internal sealed record PartitionHealth(
     /// <summary>Gets the number of members that may fail while the partition keeps serving, or -1 if it does not serve.</summary>
     public int MayFail => HasLeader ? Tolerance(id => ConditionOf(id) == ReplicaCondition.Current) : -1;
 
+    /// <summary>Gets the number of voters that are reachable and have their data.</summary>
+    public int AvailableVoters => Replicas.Count(r => Counts(r.Id));
+
     /// <summary>Gets a value indicating whether the reachable voters are enough to choose a leader.</summary>
     public bool CanElect => Tolerance(Counts) >= 0;
 

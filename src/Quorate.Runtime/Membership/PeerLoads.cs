@@ -12,6 +12,12 @@ internal readonly record struct MeasuredLoad(long FreeBytes, long DiskBytes, lon
 {
     /// <summary>Gets the processor usage of the process, which <see cref="FailureDetectorHost"/> announces.</summary>
     public int BusyPercent { get; init; }
+
+    /// <summary>Gets the duration of a sync while the disk is slow, and otherwise 0.</summary>
+    public long SlowSyncMicros { get; init; }
+
+    /// <summary>Gets the Unix time at which a certificate expires that is due for renewal, or 0 if none is due.</summary>
+    public long CertificateDueMillis { get; init; }
 }
 
 /// <summary>A member's latest report of its load and disk space.</summary>
@@ -21,12 +27,18 @@ internal readonly record struct MeasuredLoad(long FreeBytes, long DiskBytes, lon
 internal readonly record struct PeerLoad(MeasuredLoad Measured, int Connections, long Applied, long Behind, bool Lags);
 
 /// <summary>
-/// Exchanges load and disk space between members, for status output only. A frame has a count, that many numbers, and a string. Numbers
-/// that a later release appends are skipped, and release 0.1.0 ignores the frame.
+/// Exchanges load and disk space between members, for status output only. A frame has a count, that many numbers, a string, and a
+/// list of the partitions that the sender holds. A release skips the numbers and trailing bytes that it does not know, and release 0.1.0
+/// ignores the frame.
 /// </summary>
 internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
 {
-    private const int MaxTextBytes = 512, Numbers = 5;
+    /// <summary>Bounds on what a faulty peer can report. Both are far above what a member can hold.</summary>
+    private const long MaxPartitions = 1024, MaxDataBytes = 1L << 48;
+
+    private const int MaxTextBytes = 512, MinNumbers = 5, Numbers = 7, PartitionBytes = 20, KeptReports = 3;
+    private readonly Queue<SortedList<int, long>> _applied = new(); // by partition, at this member's last reports
+    private readonly SortedList<int, (long Applied, long Bytes)>?[] _held = new SortedList<int, (long, long)>?[256];
     private readonly PeerLoad?[] _loads = new PeerLoad?[256];
     private readonly long[] _committed = new long[256], _missingSince = new long[256];
 
@@ -36,22 +48,43 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
     /// <summary>Gets the wall-clock time in milliseconds since which a peer has had no link.</summary>
     public long MissingSince(ReplicaId peer) => _missingSince[peer.Value] == 0 ? began.WallMillis : _missingSince[peer.Value];
 
+    /// <summary>
+    /// Gets the number of entries that this member had applied two reports ago, and that a peer has not reported as applied; 0 if unknown.
+    /// The peer cannot measure this itself, because a slow link delays the reports along with the entries.
+    /// </summary>
+    public long LagOf(ReplicaId peer, int partition) =>
+        (partition == 0 ? Of(peer)?.Applied : Reported(peer, partition)?.Applied) is >= 0 and var applied && _applied.Count == KeptReports
+            ? Math.Max(0, _applied.Peek().GetValueOrDefault(partition) - applied) : 0;
+
+    /// <summary>Gets the size of a partition at the most advanced peer that serves it, or <see langword="null"/> if none does.</summary>
+    public long? SizeOf(int partition) => sessions.Configuration.Members.Select(m => Reported(m.Id, partition))
+        .Where(static report => report?.Bytes >= 0).MaxBy(static report => report?.Applied)?.Bytes;
+
+    private (long Applied, long Bytes)? Reported(ReplicaId peer, int partition) =>
+        _held[peer.Value] is { } held && held.TryGetValue(partition, out var report) ? report : null;
+
     public void OnLinkDown(ReplicaId peer, Instant now)
     {
         _missingSince[peer.Value] = now.WallMillis;
         _loads[peer.Value] = null;
+        _held[peer.Value] = null;
         _committed[peer.Value] = 0;
     }
 
     /// <summary>Sends the load to all linked peers.</summary>
-    public void Send(in MeasuredLoad measured)
+    public void Send(in MeasuredLoad measured, IReadOnlyList<Partition> partitions)
     {
+        var applied = _applied.Count == KeptReports ? _applied.Dequeue() : [];
+        applied.Clear();
+        applied[0] = sessions.AppliedIndex;
+        foreach (var partition in partitions) applied[partition.Number] = partition.Sessions.AppliedIndex;
+        _applied.Enqueue(applied);
         _loads[sessions.Self.Value] = new PeerLoad(measured, sessions.ConnectionCount, sessions.AppliedIndex, 0, false);
         for (byte id = 1; id < 255; id++)
-            if (id != sessions.Self.Value && mesh.IsUp(new ReplicaId(id))) Send(new ReplicaId(id), measured);
+            if (id != sessions.Self.Value && mesh.IsUp(new ReplicaId(id))) Send(new ReplicaId(id), measured, partitions);
     }
 
-    private void Send(ReplicaId peer, in MeasuredLoad measured)
+    private void Send(ReplicaId peer, in MeasuredLoad measured, IReadOnlyList<Partition> partitions)
     {
         if (mesh.Begin(peer, FrameKind.Load) is not { } w) return;
         w.Int32(Numbers);
@@ -60,8 +93,17 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
         w.Int64(measured.RequestsPerSecond);
         w.Int64(sessions.ConnectionCount);
         w.Int64(sessions.AppliedIndex);
+        w.Int64(measured.SlowSyncMicros);
+        w.Int64(measured.CertificateDueMillis);
         byte[] http = Encoding.UTF8.GetBytes(measured.Http);
         w.Sized(http.Length > MaxTextBytes ? [] : http);
+        w.Int32(partitions.Count);
+        foreach (var partition in partitions)
+        {
+            w.Int32(partition.Number);
+            w.Int64(partition.Sessions.AppliedIndex);
+            w.Int64(partition.Sessions.Serving ? partition.DataBytes : -1);
+        }
         mesh.End(peer);
     }
 
@@ -70,18 +112,31 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
     {
         var r = new ByteReader(body);
         int count = r.Count(8);
-        if (count < Numbers) return false;
+        if (count < MinNumbers) return false;
         long free = r.Int64(), disk = r.Int64(), requests = r.Int64(), connections = r.Int64(), applied = r.Int64();
-        r.Bytes((count - Numbers) * 8);
+        var more = new ByteReader(r.Bytes((count - MinNumbers) * 8));
+        var (slowSync, certificateDue) = count < Numbers ? (0, 0) : (more.Int64(), more.Int64());
         var http = r.Sized();
-        if (r.Failed || http.Length > MaxTextBytes) return false;
+        if (r.Failed || http.Length > MaxTextBytes || !ReadPartitions(from.Id, ref r)) return false;
         long before = _committed[from.Id.Value];
         _committed[from.Id.Value] = committed;
         string where = Encoding.UTF8.GetString(http);
         // Control characters are rejected, because the address is shown on terminals.
-        var measured = new MeasuredLoad(free, disk, requests, where.Any(char.IsControl) ? "" : where);
+        var measured = new MeasuredLoad(free, disk, requests, where.Any(char.IsControl) ? "" : where)
+        {
+            SlowSyncMicros = slowSync, CertificateDueMillis = certificateDue,
+        };
         _loads[from.Id.Value] = new PeerLoad(measured, (int)Math.Clamp(connections, 0, int.MaxValue), applied,
             Math.Max(0, committed - applied), applied < before);
         return true;
+    }
+
+    private bool ReadPartitions(ReplicaId from, ref ByteReader r)
+    {
+        var held = _held[from.Value] ??= [];
+        held.Clear();
+        int count = r.AtEnd ? 0 : r.Count(PartitionBytes);
+        for (int i = 0; i < Math.Min(count, MaxPartitions); i++) held[r.Int32()] = (r.Int64(), Math.Clamp(r.Int64(), -1, MaxDataBytes));
+        return r.Ok;
     }
 }

@@ -61,6 +61,7 @@ internal partial class ReplicaHost
     }
 
     public IProtocolCore Core => _core;
+    public MemberStore Store => _store;
 
     /// <summary>Gets the partition number; 0 for the root.</summary>
     private protected int Partition => _mesh.Partition;
@@ -478,8 +479,7 @@ internal partial class ReplicaHost
 
     private void CheckDiskSpace()
     {
-        _lowSpace = _log.LowSpace;
-        _state.LowSpace = _lowSpace;
+        _state.LowSpace = _lowSpace = _log.LowSpace;
         _state.MayPrepare = !_log.FirstSpareUsedUp;
         if (_lowSpace == _lowSent) return;
         _retrySnapshotAt = 0;

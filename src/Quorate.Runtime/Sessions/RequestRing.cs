@@ -11,6 +11,9 @@ internal struct RequestSlot
     /// <summary>The frame that last carried the request to the leader or, if requests are ordered, its last proposal round.</summary>
     public long SentIn;
 
+    /// <summary>The low 32 bits of the time at which a local client submitted the request, in microseconds.</summary>
+    public uint SubmittedAt;
+
     public CommandKind Kind;
 }
 

@@ -41,11 +41,15 @@ internal sealed class RequestWindow(SessionContext context) : RequestRing
     /// <summary>Gives a client's request the next number of the stream.</summary>
     public void Submit(SessionConnection connection, CommandKind kind, ReadOnlySpan<byte> header, ReadOnlySpan<byte> body)
     {
-        Add(kind, header, body, connection);
+        long number = Add(kind, header, body, connection);
+        this[number].SubmittedAt = unchecked((uint)context.NowMicros);
         connection.Unapplied++;
         if (Share is not null) Share.Used += header.Length + body.Length;
         if (!IsOpen) WasFull = true;
     }
+
+    /// <summary>Gets the time at which the oldest request was submitted, if that was within the last 71 minutes.</summary>
+    public long FirstSubmittedAt => context.NowMicros - unchecked((uint)context.NowMicros - this[FirstNumber].SubmittedAt);
 
     /// <summary>Resumes waiting connections if there is space again, which another partition may also have freed.</summary>
     public void NotifyIfOpened()

@@ -107,6 +107,7 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
 
     private void ApplyWriteOrClose(in Command command, bool mine, SessionConnection? connection)
     {
+        connection?.WriteSubmittedAt = window.FirstSubmittedAt;
         connection?.BeforeApply();
         bool isWrite = command.Kind == CommandKind.Write;
         long zxid = isWrite ? ApplyToMachine(command, connection is not null) : CloseSession(command.Session, connection);

@@ -30,6 +30,12 @@ internal sealed class FileDisk : IDisk, IDisposable
 
     public string BootId { get; }
 
+    /// <summary>Gets the times that it took to write and sync the journal's batches.</summary>
+    public LatencyHistogram Syncs => _journal.Durations;
+
+    /// <summary>Gets how long the journal has been waiting for its current batch, or zero.</summary>
+    public TimeSpan PendingSync => _journal.Running;
+
     /// <summary>
     /// Gets or sets whether the next poll may write and sync the journal inline, which saves two thread switches while syncs are fast. The
     /// event loop sets it when no socket was ready and nothing else is in flight.

@@ -17,6 +17,7 @@ internal sealed class WorkQueue : IDisposable
     private bool _stopped;
     private bool _running;
     private double _averageMicros = double.MaxValue;
+    private long _began;
 
     public WorkQueue(string name, IDisk disk, Action<DiskWork> done)
     {
@@ -25,6 +26,12 @@ internal sealed class WorkQueue : IDisposable
         _thread = new Thread(Loop) { Name = name, IsBackground = true };
         _thread.Start();
     }
+
+    /// <summary>Gets the durations of the completed work.</summary>
+    public LatencyHistogram Durations { get; } = new();
+
+    /// <summary>Gets how long the current work has been running, or zero if there is none.</summary>
+    public TimeSpan Running => Volatile.Read(ref _began) is not 0 and var began ? Stopwatch.GetElapsedTime(began) : TimeSpan.Zero;
 
     public void Add(DiskWork work)
     {
@@ -75,6 +82,7 @@ internal sealed class WorkQueue : IDisposable
     private void Run(DiskWork work)
     {
         long began = Stopwatch.GetTimestamp();
+        Volatile.Write(ref _began, began);
         work.Failure = null;
         try
         {
@@ -89,6 +97,8 @@ internal sealed class WorkQueue : IDisposable
             work.Failure = new DiskException(DiskFailure.Broken, e.Message, e);
         }
         double micros = Stopwatch.GetElapsedTime(began).TotalMicroseconds;
+        Volatile.Write(ref _began, 0);
+        Durations.Add((long)micros);
         lock (_gate) _averageMicros = _averageMicros > 1e9 ? micros : _averageMicros + (micros - _averageMicros) / 8;
         _done(work);
     }

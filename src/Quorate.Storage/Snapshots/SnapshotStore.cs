@@ -91,6 +91,7 @@ internal sealed partial class SnapshotStore
         e = at < _events.Count ? _events[at] : default;
         if (at == _events.Count) return false;
         _events.RemoveAt(at);
+        Totals.Add(e.Kind);
         return true;
     }
 
@@ -191,6 +192,8 @@ internal sealed partial class SnapshotStore
 
     /// <summary>Gets whether a snapshot is being written or the reserve is growing.</summary>
     public bool IsBusy => _sinks.Count > 0 || _growing is not null;
+
+    public SnapshotCounts Totals { get; } = new();
 
     /// <summary>Records a gathered switch to this snapshot. The files that it replaces are retired once the switch is durable.</summary>
     internal void Switched(int partition, in BodyHandle body) => _switching.Add((partition, body.Token, _journal.Current?.Number ?? 0));

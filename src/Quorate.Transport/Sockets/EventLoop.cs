@@ -120,6 +120,7 @@ internal sealed class EventLoop : IDisposable
             _network.Flush();
             Turns++;
             long end = BootClock.Micros();
+            Watch.Latencies.Measure(end);
             if (Watch.End(now.Micros, end) && !IsStarting) LogSlowTurn(now.Micros, end);
         }
     }

@@ -36,6 +36,10 @@ internal sealed class TurnWatch : ITurnWatch
     /// <summary>The longest turn of the last 30 to 60 seconds.</summary>
     public long LongestMicros => Math.Max(_longest, _longestBefore);
 
+    public TurnLatencies Latencies { get; } = new();
+
+    public void Complete(TimedOperation operation, long sinceMicros) => Latencies.Add(operation, sinceMicros);
+
     public TurnPart Enter(TurnPart part)
     {
         var before = _part;

@@ -143,6 +143,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
             client.FenceWaits.OnApplied(zxid, r.Bytes(r.Remaining));
             return;
         }
+        TurnParts.Complete(TimedOperation.TypedWrite, client.WriteSubmittedAt);
         var answer = Redact(number, r.Bytes(r.Remaining));
         if ((AnswerCode)answer[0] == AnswerCode.Unconfirmed) client.Access.AuditLater(number);
         else client.Access.AuditOutcome((AnswerCode)answer[0], zxid);

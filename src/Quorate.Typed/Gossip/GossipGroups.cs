@@ -25,6 +25,12 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
 
     public Instant Now { get; private set; }
 
+    /// <summary>Gets the size of the messages that this member has received since it started.</summary>
+    public long ReceivedBytes { get; private set; }
+
+    /// <summary>Gets the size of the messages that wait for a busy link.</summary>
+    public long QueuedBytes => _queues.Sum(static queue => queue.Bytes);
+
     public long NextWake
     {
         get
@@ -131,6 +137,7 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
 
     public bool OnFrame(ReplicaId from, ReadOnlySpan<byte> body)
     {
+        ReceivedBytes += body.Length;
         var r = new ByteReader(body);
         string name = r.Text();
         uint epoch = r.UInt32();

@@ -32,12 +32,12 @@ internal sealed class ConnectionReads(TypedConnection client)
         // An Unwatch must not overtake the Watch that it ends.
         bool waits = newest || zxid > client.Sessions.LastZxid || (kind == ClientFrame.Unwatch && !_waiting.IsEmpty);
         Mutants.Swap(Mutant.TypedReadOfOldState, ref waits, false);
-        if (!waits) return Answer(frame);
+        if (!waits) return Answer(frame, arrivedAt: client.Sessions.Now.Micros);
         if (_waiting.Bytes + frame.Length > client.Shares.Limits.MaxParkedBytes && !_waiting.IsEmpty && kind != ClientFrame.Unwatch)
             client.RefuseFrame(kind, id, AnswerCode.Busy, "too many reads of this client are already waiting");
         else if (client.Charges.ChargeWaiting(_waiting.GrowthFor(frame.Length)))
         {
-            _waiting.Add(RequestReadIndex(), frame);
+            _waiting.Add(RequestReadIndex(), client.Sessions.Now.Micros, frame);
             client.Charges.ReadBytes = _waiting.Capacity;
         }
         else if (kind == ClientFrame.Unwatch) client.Disconnect(2, ClientMemory.InputFull); // an Unwatch cannot be refused
@@ -102,7 +102,7 @@ internal sealed class ConnectionReads(TypedConnection client)
         while (_follows?.SendLate() != false && client.IsOpen && !_waiting.IsEmpty && _waiting.Token <= _synced && client.MayWriteFrames())
         {
             client.CountRequest();
-            if (!Answer(_waiting.Frame)) client.Reject(ClosingReasons.Undecodable, "");
+            if (!Answer(_waiting.Frame, arrivedAt: _waiting.ArrivedAt)) client.Reject(ClosingReasons.Undecodable, "");
             _waiting.RemoveFirst(keepsBuffer: !client.Shares.Memory.IsInputScarce);
             client.Charges.ReadBytes = _waiting.Capacity;
             if (_waiting.IsEmpty) client.Charges.ChargeWaiting();
@@ -112,8 +112,9 @@ internal sealed class ConnectionReads(TypedConnection client)
     /// <summary>Answers a read from the applied state.</summary>
     /// <param name="since">For a read that has waited for a lock, the time at which it began to wait.</param>
     /// <param name="firstVersion">For such a read, the version that was applied when it first ran.</param>
+    /// <param name="arrivedAt">For any other read, the time at which it arrived.</param>
     /// <returns><see langword="false"/> if the frame cannot be decoded.</returns>
-    public bool Answer(ReadOnlySpan<byte> frame, long since = 0, long firstVersion = long.MaxValue)
+    public bool Answer(ReadOnlySpan<byte> frame, long since = 0, long firstVersion = long.MaxValue, long arrivedAt = 0)
     {
         var r = new ByteReader(frame);
         var kind = (ClientFrame)r.Byte();
@@ -157,6 +158,7 @@ internal sealed class ConnectionReads(TypedConnection client)
             return true;
         }
         client.EndFrame(start);
+        TurnParts.Complete(TimedOperation.TypedRead, since != 0 ? since : arrivedAt);
         return true;
     }
 

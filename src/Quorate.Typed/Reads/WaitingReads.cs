@@ -5,7 +5,7 @@ namespace Quorate.Typed;
 /// <summary>Queues the read frames of one connection that wait for a read index, in order of arrival.</summary>
 internal sealed class WaitingReads
 {
-    private const int HeaderBytes = 8 + 4;
+    private const int HeaderBytes = 8 + 8 + 4;
     private readonly ByteWriter _bytes = new();
     private int _begin;
 
@@ -24,11 +24,14 @@ internal sealed class WaitingReads
     /// <summary>Gets the token of the read index that the first frame waits for.</summary>
     public long Token => BinaryPrimitives.ReadInt64LittleEndian(_bytes.Written[_begin..]);
 
+    /// <summary>Gets the time at which the first frame was read.</summary>
+    public long ArrivedAt => BinaryPrimitives.ReadInt64LittleEndian(_bytes.Written[(_begin + 8)..]);
+
     public ReadOnlySpan<byte> Frame => _bytes.Written.Slice(_begin + HeaderBytes, FrameLength);
 
-    private int FrameLength => BinaryPrimitives.ReadInt32LittleEndian(_bytes.Written[(_begin + 8)..]);
+    private int FrameLength => BinaryPrimitives.ReadInt32LittleEndian(_bytes.Written[(_begin + 16)..]);
 
-    public void Add(long token, ReadOnlySpan<byte> frame)
+    public void Add(long token, long arrivedAt, ReadOnlySpan<byte> frame)
     {
         if (_begin > _bytes.Length / 2)
         {
@@ -36,6 +39,7 @@ internal sealed class WaitingReads
             _begin = 0;
         }
         _bytes.Int64(token);
+        _bytes.Int64(arrivedAt);
         _bytes.Sized(frame);
     }
 

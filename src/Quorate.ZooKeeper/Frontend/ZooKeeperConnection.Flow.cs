@@ -97,7 +97,7 @@ internal sealed partial class ZooKeeperConnection
             }
             if (!whole) continue;
             _connection.Output.Bytes(answer.DeferredOutput.Written);
-            Answered(answer.Since, answer.Zxid);
+            Answered(answer.Since, answer.Zxid, TimedOperation.ZooKeeperRead);
             _long = answer.Next;
             if (_long is null) _last = null;
             _frontend.Return(answer);

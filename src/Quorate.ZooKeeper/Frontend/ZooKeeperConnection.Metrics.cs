@@ -43,12 +43,12 @@ internal sealed partial class ZooKeeperConnection
         if (_stage == Stage.Open) _sessions.Touch(this);
     }
 
-    private void Answered(long since, long zxid)
+    private void Answered(long since, long zxid, TimedOperation? timed = null)
     {
         _sent++;
         _frontend.Sent++;
-        _lastZxid = zxid;
-        _lastAnswer = _sessions.Now.WallMillis;
+        (_lastZxid, _lastAnswer) = (zxid, _sessions.Now.WallMillis);
+        if (timed is { } operation) TurnParts.Complete(operation, since);
         long micros = _sessions.Now.Micros - since;
         _latency.Add(micros);
         _frontend.Latency.Add(micros);

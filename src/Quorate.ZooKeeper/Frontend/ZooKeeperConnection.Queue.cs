@@ -49,7 +49,7 @@ internal sealed partial class ZooKeeperConnection
         }
         if (_audited is not null) Audited(result, zxid);
         WriteAnswer.Write(Out, write.Xid, zxid, result);
-        Answered(write.Since, zxid);
+        Answered(write.Since, zxid, TimedOperation.ZooKeeperWrite);
 #if MUTANTS
         Out.Bytes(_late.Written);
         _late.Clear();
@@ -196,7 +196,7 @@ internal sealed partial class ZooKeeperConnection
         Spend(output.Length - before);
         if (ReferenceEquals(last, _last))
         {
-            Answered(since, _sessions.LastZxid);
+            Answered(since, _sessions.LastZxid, error == ErrorCode.Ok && op != OpCode.Ping ? TimedOperation.ZooKeeperRead : null);
             return;
         }
         var answer = _last!;

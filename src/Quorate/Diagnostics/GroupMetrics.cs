@@ -40,6 +40,7 @@ public static class GroupMetrics
         PrometheusText.Add(text, metrics, values, id);
         LevelMetric.AddTo(text, member);
         values.Links.AddTo(text, id);
+        CertificateExpiry.Family.AddTo(text, id, MemberRunner.Of(member).Certificates);
         return text.ToString();
     }
 }

@@ -15,6 +15,10 @@ public sealed record GroupStatus
     /// <summary>Gets the number of partitions.</summary>
     public required int Partitions { get; init; }
 
+    /// <summary>Gets the size of one copy of the group's keys and values, in bytes.</summary>
+    /// <remarks>The value is <see langword="null"/> if the member does not know the size of every partition.</remarks>
+    public long? DataBytes { get; init; }
+
     /// <summary>Gets the number of partitions that have a replica at this member.</summary>
     public int Held { get; init; }
 

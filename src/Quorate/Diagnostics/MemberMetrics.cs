@@ -27,6 +27,7 @@ internal sealed record MemberMetrics : LoopMetrics
     public int Leader { get; init; }
     public long Commit { get; init; }
     public long Applied { get; init; }
+    public IReadOnlyList<MemberLag> Lags { get; init; } = [];
     public long AppliedBytes { get; init; }
     public long Elections { get; init; }
     public int Sessions { get; init; }
@@ -56,6 +57,12 @@ internal sealed record MemberMetrics : LoopMetrics
 
     /// <summary>The partitions that have a replica at this member; updated once per second.</summary>
     public IReadOnlyList<PartitionMetrics> Partitions { get; init; } = [];
+
+    /// <summary>Gets all groups, including the default group; updated once per second.</summary>
+    public IReadOnlyList<GroupUsage> Groups { get; init; } = [];
+    public SnapshotMetrics Snapshots { get; init; }
+    public long GossipReceivedBytes { get; init; }
+    public long GossipQueuedBytes { get; init; }
 
     /// <summary>Gets the number of groups whose status shows trouble; updated once a second.</summary>
     public int TroubledGroups { get; init; }

@@ -2,6 +2,8 @@ using Quorate.Primitives.Tree;
 using Quorate.Runtime;
 using Quorate.Runtime.Health;
 using Quorate.Runtime.Recorder.Capture;
+using Quorate.Storage;
+using Quorate.Typed.Gossip;
 
 namespace Quorate.Hosting;
 
@@ -9,6 +11,7 @@ namespace Quorate.Hosting;
 internal sealed class MemberMetricsSource(Member member, MemberFrontends frontends, DataTree tree, Recording? recording) : IMetricsSource
 {
     private const long RefreshMicros = 1_000_000;
+    private readonly HashSet<SnapshotCounts> _snapshotCounts = [];
     private MemberMetrics _last = MemberMetrics.Empty;
     private Kernel.Role _role;
     private long _elections, _repaired, _nextProtocolValues, _nextGroups;
@@ -27,6 +30,7 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
     public LoopMetrics Collect(Instant now)
     {
         var (status, sessions, formed) = (member.Status, member.Sessions, member.Formed);
+        var gossip = member.Groups?.Gossip as GossipGroups;
         return _last = WithGroups(now, new MemberMetrics
         {
             Formed = formed, LowSpace = formed && sessions.LowSpace, WritesRefused = formed
@@ -37,6 +41,7 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
             Role = (int)status.Role, Term = status.Term, Leader = status.Leader.Value, Elections = _elections,
             Commit = status.Commit, Applied = sessions.AppliedIndex, AppliedBytes = member.Host?.AppliedBytes ?? 0,
             Sessions = sessions.SessionCount, WindowBytes = sessions.WindowBytes,
+            GossipReceivedBytes = gossip?.ReceivedBytes ?? 0, GossipQueuedBytes = gossip?.QueuedBytes ?? 0,
             Connections = frontends.ConnectionCount, Watches = frontends.WatchCount,
             Received = frontends.Received, Sent = frontends.Sent, Rejected = frontends.Frontend.Shares.Rejected,
             Nodes = tree.NodeCount, DataBytes = tree.DataBytes,
@@ -57,13 +62,17 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
             return metrics with
             {
                 Partitions = _last.Partitions, TroubledGroups = _last.TroubledGroups, MovingPartitions = _last.MovingPartitions,
-                ClusterMayFail = _last.ClusterMayFail, SafeToStop = _last.SafeToStop,
+                ClusterMayFail = _last.ClusterMayFail, SafeToStop = _last.SafeToStop, Groups = _last.Groups, Snapshots = _last.Snapshots,
+                Lags = _last.Lags,
             };
         _nextGroups = now.Micros + RefreshMicros;
         var health = ClusterHealth.Of(member);
+        var partitions = PartitionMetrics.Of(member, health);
         return metrics with
         {
-            Partitions = PartitionMetrics.Of(member), TroubledGroups = health.Groups.Count(static g => g.Trouble.Length > 0),
+            Groups = [GroupUsage.OfDefault(member), .. health.Groups.Select(g => GroupUsage.Of(member, g))],
+            Snapshots = SnapshotMetrics.Of(member, _snapshotCounts), Lags = [.. MemberLag.Of(member, partitions)],
+            Partitions = partitions, TroubledGroups = health.Groups.Count(static g => g.Trouble.Length > 0),
             MovingPartitions = health.Groups.Sum(static g => g.Row.Partitions.Count(static p => p.IsMoving)),
             ClusterMayFail = health.MayFail, SafeToStop = health.IsSafeToStop,
         };

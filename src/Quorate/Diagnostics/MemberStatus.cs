@@ -72,10 +72,16 @@ public sealed record MemberStatus
     /// </summary>
     public string WaitingFor { get => _waitingFor ?? ""; init => _waitingFor = value; }
 
-    private readonly IReadOnlyList<string>? _memoryWarnings; // null in the status of an earlier release
+    private readonly IReadOnlyList<string>? _memoryWarnings, _resourceWarnings; // null in the status of an earlier release
 
     /// <summary>Gets a warning for each reachable member whose memory budget is nearly or completely used up.</summary>
     public IReadOnlyList<string> MemoryWarnings { get => _memoryWarnings ?? []; init => _memoryWarnings = value; }
+
+    /// <summary>Gets a warning for each reachable member's disk that is slow or nearly full, and certificate that expires soon.</summary>
+    public IReadOnlyList<string> ResourceWarnings { get => _resourceWarnings ?? []; init => _resourceWarnings = value; }
+
+    /// <summary>Gets the time at which the first of this member's certificates expires, or <see langword="null"/> without TLS.</summary>
+    public DateTimeOffset? CertificateExpiry { get; init; }
 
     /// <summary>Gets the IDs of the members that restarted without their data and cannot vote yet.</summary>
     public IReadOnlyList<int> WithoutVote { get => _withoutVote ?? []; init => _withoutVote = value; }
@@ -122,6 +128,9 @@ public sealed record MemberStatus
     /// Gets the total size of all znode paths and data, in bytes. With <c>caspaxos</c>, this is the size of the registers.
     /// </summary>
     public required long DataBytes { get; init; }
+
+    /// <summary>Gets the size of the default group's typed primitives and znodes, in bytes. <see cref="Groups"/> has the others.</summary>
+    public long? DefaultGroupBytes { get; init; }
 
     /// <summary>Gets the durability level: <c>disk</c>, <c>mapped</c> or <c>memory</c>.</summary>
     public required string Storage { get; init; }

@@ -12,11 +12,11 @@ internal static class PrometheusText
     public static void Add<T>(StringBuilder text, IEnumerable<MetricDefinition<T>> metrics, T values, int id)
     {
         foreach (var definition in metrics)
-        {
-            string unit = definition.Unit switch { "By" => "_bytes", "s" => "_seconds", _ => "" };
-            Add(text, definition.Name.Replace('.', '_') + unit, definition.Description, definition.IsCounter, definition.Read(values), id);
-        }
+            Add(text, NameOf(definition), definition.Description, definition.IsCounter, definition.Read(values), id);
     }
+
+    public static string NameOf<T>(MetricDefinition<T> definition) =>
+        definition.Name.Replace('.', '_') + definition.Unit switch { "By" => "_bytes", "s" => "_seconds", _ => "" };
 
     public static void Add<T>(StringBuilder text, string name, string about, bool counts, T value, int id) where T : IFormattable
     {

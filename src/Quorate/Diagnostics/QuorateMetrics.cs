@@ -14,6 +14,8 @@ public sealed class QuorateMetrics : IDisposable
     /// <summary>The name of the meter, for use with <c>AddMeter</c>.</summary>
     public const string MeterName = "Quorate";
 
+    private const string PendingSyncDescription = "how long the current sync of the journal has been running, 0 for none";
+
     private static readonly MetricDefinition<MemberMetrics>[] s_metrics =
     [
         new("quorate.replica.serving", "", "1 while clients are served", false, f => f.Serving ? 1 : 0),
@@ -24,6 +26,9 @@ public sealed class QuorateMetrics : IDisposable
         new("quorate.replica.commit", "{entry}", "the last committed log index", false, f => f.Commit),
         new("quorate.replica.applied", "{entry}", "the last applied log index", false, f => f.Applied),
         new("quorate.replica.applied.size", "By", "payload bytes of the entries applied since startup", true, f => f.AppliedBytes),
+        .. SnapshotMetrics.Table,
+        new("quorate.gossip.received", "By", "gossip messages received from other members", true, f => f.GossipReceivedBytes),
+        new("quorate.gossip.queued", "By", "gossip messages that wait for a busy link", false, f => f.GossipQueuedBytes),
         new("quorate.elections", "{election}", "elections in which this member was a candidate", true, f => f.Elections),
         new("quorate.mesh.refusals", "{link}", "peer connections that were refused, or closed because of invalid data",
             true, f => f.Refusals),
@@ -99,7 +104,15 @@ public sealed class QuorateMetrics : IDisposable
         _meter.CreateObservableGauge(LevelMetric.Name, () => new Measurement<int>(LevelMetric.Of(member), tag), null,
             LevelMetric.Description);
         AddLinks(member, tag);
-        PartitionMetrics.AddTo(_meter, member, tag);
+        var runner = MemberRunner.Of(member);
+        PartitionMetrics.Family.AddTo(_meter, tag, () => member.Metrics.Partitions);
+        GroupUsage.Family.AddTo(_meter, tag, () => member.Metrics.Groups);
+        MemberLag.Family.AddTo(_meter, tag, () => member.Metrics.Lags);
+        DiskUsage.Family.AddTo(_meter, tag, () => [member.DiskUsage]);
+        CertificateExpiry.Family.AddTo(_meter, tag, () => runner.Certificates);
+        foreach (var latency in LatencyMetric.All) latency.AddTo(_meter, tag, runner);
+        _meter.CreateObservableGauge("quorate.fsync.pending", () => new Measurement<double>(runner.PendingSync.TotalSeconds, tag), "s",
+            PendingSyncDescription);
         _meter.CreateObservableGauge("quorate.protocol", () => member.Metrics.ProtocolValues.Where(w => w.Text is null)
             .Select(w => new Measurement<double>(w.Value, tag, new("quorate.protocol.name", member.Options.Protocol),
                 new("quorate.protocol.figure", w.Name))), description: "protocol-specific metrics, identified by name");
@@ -133,7 +146,14 @@ public sealed class QuorateMetrics : IDisposable
         PrometheusText.Add(text, s_metrics, metrics, id);
         LevelMetric.AddTo(text, member);
         metrics.Links.AddTo(text, id);
-        PartitionMetrics.AddTo(text, id, metrics.Partitions);
+        var runner = MemberRunner.Of(member);
+        PartitionMetrics.Family.AddTo(text, id, metrics.Partitions);
+        GroupUsage.Family.AddTo(text, id, metrics.Groups);
+        MemberLag.Family.AddTo(text, id, metrics.Lags);
+        DiskUsage.Family.AddTo(text, id, [member.DiskUsage]);
+        CertificateExpiry.Family.AddTo(text, id, runner.Certificates);
+        foreach (var latency in LatencyMetric.All) latency.AddTo(text, runner);
+        PrometheusText.Add(text, "quorate_fsync_pending_seconds", PendingSyncDescription, false, runner.PendingSync.TotalSeconds, id);
         string protocol = "quorate_" + member.Options.Protocol.Replace('-', '_') + "_";
         foreach (var word in metrics.ProtocolValues.Where(static w => w.Text is null))
             PrometheusText.Add(text, protocol + word.Name.Replace('.', '_'), word.Description, word.IsCounter, word.Value, id);

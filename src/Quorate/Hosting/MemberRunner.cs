@@ -98,6 +98,10 @@ internal sealed class MemberRunner : IAsyncDisposable
     public Member? Member => _turn?.Member;
 
     public LoopMetrics? Metrics => _turn?.Metrics;
+    public TurnLatencies? Latencies => _eventLoop?.Watch.Latencies;
+    public LatencyHistogram? Syncs => _disk?.Syncs;
+    public TimeSpan PendingSync => _disk?.PendingSync ?? TimeSpan.Zero;
+    public IReadOnlyList<CertificateExpiry> Certificates => Tls?.Expiries ?? [];
 
     /// <summary>Whether the event loop has run within the last ten seconds.</summary>
     public bool IsLive => !_ended.Task.IsCompleted && _turn is { Ended: false } turn

@@ -72,7 +72,7 @@ public sealed partial class QuorateMember : IRunnable
         _users = Options.Users.Length == 0 ? null : new UsersFile(Options.Users, notes, network.Post);
         _audit = Options.AuditLog.Length == 0 ? null : new AuditLog(Options.AuditLog, Options.Id, notes);
         if (_audit is not null) _recording?.Name<IAudit>("audit", _audit);
-        _meter = new LoadMeter(Options.Data);
+        _meter = new LoadMeter(_runner);
         var frontend = FrontendSettings();
         OpenFrontends(frontend);
         var member = new Member(CreateMemberOptions(frontend), _recording?.Record(disk) ?? disk,
@@ -111,7 +111,11 @@ public sealed partial class QuorateMember : IRunnable
             var load = _meter!.Measure(Metrics.Received, Http);
             _runner.Post(member =>
             {
-                _recording?.Ask(RecordAsk.Load, [load.FreeBytes, load.DiskBytes, load.RequestsPerSecond, load.BusyPercent], load.Http);
+                _recording?.Ask(RecordAsk.Load,
+                [
+                    load.FreeBytes, load.DiskBytes, load.RequestsPerSecond, load.BusyPercent, load.SlowSyncMicros,
+                    load.CertificateDueMillis,
+                ], load.Http);
                 member.Measured(load);
             }, static _ => { });
         }

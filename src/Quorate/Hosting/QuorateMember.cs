@@ -90,6 +90,8 @@ public sealed partial class QuorateMember : IServed
 
     internal MemberMetrics Metrics => _runner.Metrics as MemberMetrics ?? MemberMetrics.Empty;
 
+    internal DiskUsage DiskUsage => _meter?.Usage ?? DiskUsage.Unknown;
+
     /// <inheritdoc/>
     public bool IsLive => _runner.IsLive;
 
@@ -335,7 +337,9 @@ public sealed partial class QuorateMember : IServed
             Serving = formed && sessions.Serving, Term = status.Term, Leader = status.Leader.Value, Commit = status.Commit,
             Applied = sessions.AppliedIndex, Zxid = "0x" + sessions.LastZxid.ToString("x", CultureInfo.InvariantCulture),
             Sessions = sessions.SessionCount, Connections = _frontends!.ConnectionCount, Watches = _frontends.WatchCount,
-            Nodes = _tree!.NodeCount + ExtraRootCount, DataBytes = _tree.DataBytes,
+            Nodes = _tree!.NodeCount + ExtraRootCount, DataBytes = _tree.DataBytes, DefaultGroupBytes = GroupUsage.OfDefault(member).Bytes,
+            ResourceWarnings = [.. ResourceWarnings.Of(member, _clock.Now.WallMillis)],
+            CertificateExpiry = _runner.Certificates.MinBy(static c => c.Until)?.Until,
             Storage = Options.Storage, LowSpace = formed && sessions.LowSpace, WritesRefused = formed && !sessions.HasDiskSpace,
             Damaged = status.Marked, DamagedHighest = status.MarkedHighest,
             Cluster = identity.ClusterId.ToString("x16", CultureInfo.InvariantCulture),

@@ -17,11 +17,14 @@ internal static class ClusterSummary
         if (s.Role == "forming") return Forming(s);
         var missing = s.Members.Where(m => !m.Linked).ToArray();
         if (IsRingAlone(s)) return RingAlone(s, missing);
-        if (!s.Serving) return (Error, NotServing(s, missing));
+        if (!s.Serving) return (Error, WithResources(s, NotServing(s, missing)));
         string[] troubles = [.. Problems(s, missing)];
         if (troubles.Length > 0) return (Warning, string.Join("; ", troubles));
         return (Ok, s.Members.Count == 1 ? "this member is alone and up to date" : $"all {Text(s.Members.Count)} members are up to date");
     }
+
+    /// <summary>Appends the warnings that may explain an outage, such as an expired certificate.</summary>
+    private static string WithResources(MemberStatus s, string text) => string.Join("; ", s.ResourceWarnings.Prepend(text));
 
     private static bool IsRingAlone(MemberStatus s) => s.Protocol.StartsWith("totem ", StringComparison.Ordinal);
 
@@ -29,7 +32,7 @@ internal static class ClusterSummary
     {
         var missing = s.Members.Where(m => !m.Linked).ToArray();
         string waits = missing.Length == 0 ? "the members are forming it" : $"waiting for {DescribeMembers(missing)}";
-        return (Warning, $"there is no cluster yet: {waits}");
+        return (Warning, WithResources(s, $"there is no cluster yet: {waits}"));
     }
 
     private static (string, string) RingAlone(MemberStatus s, MemberView[] missing)
@@ -64,7 +67,7 @@ internal static class ClusterSummary
         if (full.Length == 1) yield return $"the disk of {DescribeMembers(full)} is full{refused}";
         else if (full.Length > 1) yield return $"the disks of {DescribeMembers(full)} are full{refused}";
         else if (s.WritesRefused) yield return "disks are full" + refused;
-        foreach (string warning in s.MemoryWarnings) yield return warning;
+        foreach (string warning in s.MemoryWarnings.Concat(s.ResourceWarnings)) yield return warning;
         foreach (var m in s.Members)
             if (m is { Linked: true, Lags: true, Behind: { } behind }) yield return $"member {Text(m.Id)} is {Text(behind)} entries behind";
         if (s.Damaged > 0) yield return $"{Text(s.Damaged)} entries of this member's log are damaged, and are being repaired";

@@ -13,8 +13,11 @@ internal static class GroupViews
     public static IReadOnlyList<GroupStatus> Of(Member member, ClusterHealth health)
     {
         if (health.Groups.Count == 0) return [];
-        var held = PartitionMetrics.Of(member).ToLookup(p => p.Group, StringComparer.OrdinalIgnoreCase);
-        return [.. health.Groups.Select(g => Of(g.Row, g.Trouble, [.. held[g.Row.Name]], member.Options.Self))];
+        var held = PartitionMetrics.Of(member, health).ToLookup(p => p.Group, StringComparer.OrdinalIgnoreCase);
+        return [.. health.Groups.Select(g => Of(g.Row, g.Trouble, [.. held[g.Row.Name]], member.Options.Self) with
+        {
+            DataBytes = GroupUsage.Of(member, g).Bytes,
+        })];
     }
 
     private static GroupStatus Of(GroupRow row, string trouble, PartitionMetrics[] held, ReplicaId self) => new()

@@ -1,14 +1,20 @@
 using System.Diagnostics;
+using Quorate.Hosting;
 using Quorate.Runtime.Membership;
 
 namespace Quorate.Http;
 
 /// <summary>Measures the load and disk space that a member reports to its peers. Called once per second, by one thread at a time.</summary>
-internal sealed class LoadMeter(string directory)
+internal sealed class LoadMeter(MemberRunner runner)
 {
-    private readonly string _directory = Path.GetFullPath(directory);
-    private long _at, _requests;
+    private const int SecondsPerListing = 10;
+    private readonly string _directory = Path.GetFullPath(runner.Options.Data);
+    private readonly SlowDiskDetector _slowDisk = new();
+    private long _at, _requests, _measurements;
     private TimeSpan _cpuTime;
+
+    /// <summary>Gets the last measurement of the disk. Any thread may read it.</summary>
+    public DiskUsage Usage { get; private set; } = DiskUsage.Unknown;
 
     /// <param name="requests">The number of client requests since startup.</param>
     public MeasuredLoad Measure(long requests, string http)
@@ -20,8 +26,17 @@ internal sealed class LoadMeter(string directory)
         double busy = seconds > 0 ? (worked - _cpuTime).TotalSeconds / seconds / Environment.ProcessorCount : 0;
         (_at, _requests, _cpuTime) = (now, requests, worked);
         var (free, size) = Disk();
-        return new MeasuredLoad(free, size, rate, http) { BusyPercent = (int)Math.Clamp(Math.Round(busy * 100), 0, 100) };
+        Usage = new DiskUsage(free, size, _measurements++ % SecondsPerListing == 0 ? UsedBytes() : Usage.Used);
+        var due = runner.Certificates.Where(static c => c.IsDue(DateTimeOffset.UtcNow)).MinBy(static c => c.Until);
+        return new MeasuredLoad(free, size, rate, http)
+        {
+            BusyPercent = (int)Math.Clamp(Math.Round(busy * 100), 0, 100), CertificateDueMillis = due?.Until.ToUnixTimeMilliseconds() ?? 0,
+            SlowSyncMicros = _slowDisk.Observe(runner.Disk.Syncs.Copy(), (long)runner.PendingSync.TotalMicroseconds),
+        };
     }
+
+    private long UsedBytes() =>
+        runner.Options.Storage.Equals("memory", StringComparison.OrdinalIgnoreCase) ? 0 : DiskUsage.SizeOf(_directory);
 
     /// <summary>Returns -1 for unknown values. An in-memory member may have no directory, so the nearest existing parent is used.</summary>
     private (long Free, long Size) Disk()

@@ -49,6 +49,10 @@ internal sealed class MemberTls
         }
     }
 
+    /// <summary>Gets the validity of the certificates that are in use now.</summary>
+    public IReadOnlyList<CertificateExpiry> Expiries =>
+        [.. CertificateExpiry.Of(_certificates.Current, _peerCertificates == _certificates ? null : _peerCertificates?.Current)];
+
     /// <summary>Reloads changed files. Called periodically, off the event loop.</summary>
     public void ReloadIfChanged()
     {

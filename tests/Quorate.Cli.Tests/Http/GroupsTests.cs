@@ -28,7 +28,8 @@ public class GroupsTests
         int partitions = seen[0].Partitions;
         Assert.All(seen, g => Assert.Equal(partitions, g.Partitions));
         Assert.Equal([partitions, partitions, 0], seen.Select(static g => g.Held));
-        Assert.Equal(["Orders", "serving", $"{partitions}", $"{seen[0].Held}", $"{seen[0].Led}", ""], StatusText.Row(seen[0]));
+        Assert.Equal(["Orders", "serving", $"{partitions}", $"{seen[0].Held}", $"{seen[0].Led}", "20 MB", ""],
+            StatusText.Row(seen[0] with { DataBytes = 20_000_000 }));
 
         int holder = seen.FindIndex(g => g.Held > 0);
         await members.WaitForAsync(holder, _ => Lines(holder, "quorate_partition_serving") is { Length: > 0 } lines

@@ -68,7 +68,8 @@ public sealed class HttpTests(SharedCluster shared) : SharedClusterTest(shared)
         page = page[..page.IndexOf("## Protocol-specific metrics", StringComparison.Ordinal)];
         string[] names = [.. page.Split('`', ' ', '(', ')', '[').Where(word => word.StartsWith("quorate_"))];
         Assert.Contains("quorate_status_level", names);
-        string metrics = (await Cluster[0].UntilAsync("/metrics", response => response.Body.Contains("quorate_partition_"))).Body;
+        string metrics = (await Cluster[0].UntilAsync("/metrics", response =>
+            response.Body.Contains("quorate_partition_voters") && response.Body.Contains("quorate_disk_"))).Body;
         Assert.All(names, name => Assert.Contains($"\n{name}{{", metrics));
     }
 }

@@ -299,7 +299,11 @@ internal sealed class Replay
             case RecordAsk.BeginClose: _member.BeginClose(); break;
             case RecordAsk.Load:
                 int busy = (int)numbers.ElementAtOrDefault(3); // older records do not have it
-                _member.Measured(new MeasuredLoad(numbers[0], numbers[1], numbers[2], text) { BusyPercent = busy });
+                _member.Measured(new MeasuredLoad(numbers[0], numbers[1], numbers[2], text)
+                {
+                    BusyPercent = busy, SlowSyncMicros = numbers.ElementAtOrDefault(4),
+                    CertificateDueMillis = numbers.ElementAtOrDefault(5),
+                });
                 break;
             default: throw new ReplayDifference($"the flight record contains a request of unknown kind {(byte)ask}");
         }

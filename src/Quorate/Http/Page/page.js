@@ -59,9 +59,17 @@ function showGroups(groups) {
       cell('state', g.state + (g.moving ? `, ${number(g.moving)} moving` : ''), wrong, wrong ? 'bad' : ''),
       cell('partitions', number(g.partitions)),
       cell('local replicas', number(g.held)),
-      cell('led here', number(g.led)));
+      cell('led here', number(g.led)),
+      cell('data', bytes(g.dataBytes)));
     return row;
   }));
+}
+
+function dataOf(status) {
+  const own = status.defaultGroupBytes ?? status.dataBytes, sizes = (status.groups || []).map(g => g.dataBytes);
+  if (sizes.length === 0) return bytes(own);
+  const total = bytes(sizes.reduce((sum, n) => sum + (n ?? 0), own));
+  return `${sizes.some(n => n == null) ? 'at least ' : ''}${total}, ${bytes(own)} of it in the default group`;
 }
 
 function show(status) {
@@ -87,7 +95,8 @@ function show(status) {
   showGroups(status.groups || []);
   const facts = [
     ['protocol', status.protocol], ['term', number(status.term)], ['sessions', number(status.sessions)], ['znodes', number(status.nodes)],
-    ['data', bytes(status.dataBytes)], ['storage', status.storage], ['ZooKeeper clients', status.zooKeeper], ['version', status.version], ['cluster', status.cluster]];
+    ['data', dataOf(status)], ['storage', status.storage], ['ZooKeeper clients', status.zooKeeper],
+    ['version', status.version], ['cluster', status.cluster]];
   at('facts').replaceChildren(...facts.map(([name, value]) => {
     const pair = document.createElement('div');
     pair.append(element('dt', name), element('dd', value));
