@@ -23,6 +23,7 @@ public enum Needs
     Before = 1024,
     /// <summary>A build of a2f511f.</summary>
     Release = 2048,
+    Promtool = 4096,
     Helm = 8192,
     Compose = 16384,
     Systemd = 32768,
@@ -38,6 +39,7 @@ internal static class Missing
         ? Directory.EnumerateDirectories("/usr/lib", "*-linux-gnu*").Select(d => d + "/faketime/libfaketimeMT.so.1")
             .FirstOrDefault(File.Exists)
         : null;
+    public const string Promtool = "/usr/bin/promtool";
     public const string Python = "/usr/bin/python3";
 
     private static readonly (Needs Need, string Name)[] s_programs =
@@ -63,6 +65,7 @@ internal static class Missing
         if (needs.HasFlag(Needs.Kazoo) && !Directory.Exists("/usr/lib/python3/dist-packages/kazoo")) return "needs kazoo (Debian package python3-kazoo)";
         if (needs.HasFlag(Needs.CommandLineC) && !File.Exists(CliMt)) return "needs cli_mt (Debian package zookeeper-bin)";
         if (needs.HasFlag(Needs.CommandLineJava) && (!File.Exists(ZkCli) || !File.Exists("/usr/bin/java"))) return "needs zkCli.sh (Debian packages zookeeper, default-jre-headless)";
+        if (needs.HasFlag(Needs.Promtool) && !File.Exists(Promtool)) return "needs promtool (Debian package prometheus)";
         if (needs.HasFlag(Needs.FakeTime) && FakeTime is null) return "needs libfaketime (Debian package faketime)";
         if (needs.HasFlag(Needs.Strace) && !File.Exists("/usr/bin/strace")) return "needs strace (Debian package strace)";
         if (needs.HasFlag(Needs.Strace) && Environment.UserName != "root") return "needs root, to trace another process";

@@ -1,0 +1,128 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Quorate.Interop.Tests.Ground;
+using Quorate.Interop.Tests.Wire;
+using static Quorate.Interop.Tests.Deploy.MonitoredCluster;
+using static Quorate.Interop.Tests.Typed.Workers;
+
+namespace Quorate.Interop.Tests.Deploy;
+
+/// <summary>Checks the alert rules, the dashboard and the metrics that they use, with promtool and real members.</summary>
+public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<MonitoredCluster>
+{
+    private const string RuleTests = "deploy/prometheus/alerts.test.yml";
+
+    /// <summary>The labels that Prometheus adds to a target's series.</summary>
+    private static readonly string[] s_targetLabels = ["job", "instance", "namespace", "cluster"];
+
+    private static string[] Rules => Read("deploy/prometheus/alerts.yml").Split("- alert: ")[1..];
+
+    [InteropFact(Needs.Promtool)]
+    public void The_rule_tests_pass() => Run(Missing.Promtool, "test", "rules", Path.Combine(Mode.Root, RuleTests));
+
+    [Fact]
+    public void Every_alert_has_a_rule_test_and_a_section_in_the_guide()
+    {
+        string[] alerts = [.. Rules.Select(static rule => rule.Split('\n')[0])];
+        Assert.Equal(alerts, Find(Read("docs/monitoring.md"), @"### (Quorate\w+)"));
+        Assert.Equal(alerts, Find(Read(RuleTests), "alertname=\"(\\w+)\"").Distinct());
+    }
+
+    [InteropFact(Needs.Quorate | Needs.Promtool)]
+    public void Promtool_accepts_a_real_scrape() =>
+        Run("/bin/sh", "-c", "exec \"$0\" check metrics < \"$1\"", Missing.Promtool, cluster.Authority.Write("scrape", cluster.Scrape()));
+
+    [InteropFact(Needs.Promtool)]
+    public void Every_dashboard_query_parses()
+    {
+        var rules = DashboardQueries().Select(static (query, i) =>
+            new { record = $"query{i}", expr = query.Expression.Replace("$__rate_interval", "1m", StringComparison.Ordinal) });
+        string file = JsonSerializer.Serialize(new { groups = new[] { new { name = "dashboard", rules } } });
+        Run(Missing.Promtool, "check", "rules", cluster.Authority.Write("dashboard.yml", file));
+    }
+
+    [InteropFact(Needs.Quorate)]
+    public void Every_metric_and_label_in_the_rules_and_the_dashboard_is_exported()
+    {
+        var series = cluster.Scrape().Split('\n').ToLookup(static line => line.Split('{', ' ')[0]);
+        Assert.All(Rules.Concat(DashboardQueries().Select(static query => query.Expression + " " + query.Legend)), text =>
+        {
+            string[] metrics = Find(text, @"\b((?:quorate|process|dotnet)_\w+)");
+            Assert.NotEmpty(metrics);
+            Assert.All(metrics, name => Assert.True(series.Contains(name), name + " is not exported"));
+            var exported = metrics.SelectMany(name => series[name]).SelectMany(static line => Find(line, "(\\w+)=\""));
+            string[] used =
+            [
+                .. Find(text, @"\b(?:by|on|without|ignoring) \((.*?)\)").SelectMany(static list => list.Split(", ")),
+                .. Find(text, "(\\w+)(?:=|!=|=~|!~)\""), .. Find(text, @"\$labels\.(\w+)"), .. Find(text, @"\{\{(\w+)\}\}"),
+            ];
+            Assert.Empty(used.Except(exported).Except(s_targetLabels));
+        });
+    }
+
+    [InteropFact(Needs.Quorate)]
+    public void Requests_commits_and_syncs_are_measured_and_pings_are_not()
+    {
+        using var session = new RawSession(cluster.Members[0].Port, 30_000);
+        session.Must(Op.Ping, []);
+        for (int i = 0; i < 3; i++) session.Must(Op.GetData, Op.PathWatch("/", false));
+        session.Must(Op.Create, Op.CreateBody("/measured", [], Acl.Open, 0));
+        WaitFor(() => Requests("zookeeper", "write") == 1, "the write is counted");
+        Assert.Equal(3, Requests("zookeeper", "read"));
+
+        var (reads, writes) = (Requests("typed", "read"), Requests("typed", "write"));
+        cluster.Send(0, "/api/maps/measured/key?group=orders", "1");
+        cluster.Send(0, "/api/maps/measured/key?group=orders");
+        WaitFor(() => Requests("typed", "read") > reads && Requests("typed", "write") > writes, "the typed requests are counted");
+        Assert.True(cluster.Metric(0, "quorate_request_duration_seconds_sum", "api=\"zookeeper\",type=\"read\"") > 0);
+        Assert.True(cluster.Metric(0, "quorate_fsync_duration_seconds_sum") > 0);
+        Assert.True(Enumerable.Range(0, 2).Sum(i => cluster.Metric(i, "quorate_commit_duration_seconds_sum")) > 0);
+
+        double Requests(string api, string type) =>
+            cluster.Metric(0, "quorate_request_duration_seconds_bucket", $"api=\"{api}\",type=\"{type}\",le=\"10\"");
+    }
+
+    [InteropFact(Needs.Quorate)]
+    public void Every_member_shows_the_size_of_every_group_even_without_a_replica()
+    {
+        string[] groups = ["default", "solo"];
+        foreach (string group in groups)
+            for (int i = 0; i < 4; i++) cluster.Send(0, $"/api/maps/large/{i}?group={group}", $"\"{new string('x', 500_000)}\"");
+        for (int i = 0; i < 2; i++)
+        {
+            WaitFor(() => groups.All(g => cluster.Metric(i, "quorate_group_size_bytes", $"\"{g}\"") > 2e6), "the sizes are reported");
+            string status = Run(Mode.Quorate, "status", "--http", cluster.HttpOf(i));
+            Assert.Matches("data .* 4 MB, 2 MB of it in the default group", status);
+            Assert.Matches("solo .* 2 MB", status);
+        }
+    }
+
+    [InteropFact(Needs.Quorate)]
+    public void The_expiry_follows_a_reloaded_certificate_and_other_members_warn_of_it()
+    {
+        Assert.Equal(30, DaysLeft());
+        cluster.Authority.Give("member1", days: 2);
+        WaitFor(() => DaysLeft() == 2 && Warns(), "the certificate is due");
+        cluster.Authority.Give("member1", days: 90);
+        WaitFor(() => DaysLeft() == 90 && !Warns(), "the certificate is renewed");
+
+        double DaysLeft() => Math.Round((cluster.Metric(0, "quorate_certificate_expiry_timestamp_seconds", "\"member\"")
+            - DateTimeOffset.UtcNow.ToUnixTimeSeconds()) / 86_400);
+        bool Warns() => JsonNode.Parse(cluster.Send(1, "/api/status"))!["summary"]!.ToString()
+            .Contains("a TLS certificate of member 1 expires at", StringComparison.Ordinal);
+    }
+
+    private static IEnumerable<(string Expression, string Legend)> DashboardQueries()
+    {
+        var dashboard = JsonNode.Parse(Read("deploy/grafana/quorate.json"))!;
+        foreach (var target in dashboard["panels"]!.AsArray().SelectMany(static panel => panel!["targets"]?.AsArray() ?? []))
+            yield return (target!["expr"]!.ToString(), target["legendFormat"]?.ToString() ?? "");
+        foreach (var variable in dashboard["templating"]!["list"]!.AsArray())
+            foreach (string selector in Find(variable!["query"]!.ToString(), @"label_values\((.*), \w+\)")) yield return (selector, "");
+    }
+
+    private static string Read(string path) => File.ReadAllText(Path.Combine(Mode.Root, path));
+
+    private static string[] Find(string text, string pattern) => [.. Regex.Matches(text, pattern).Select(static m => m.Groups[1].Value)];
+}
