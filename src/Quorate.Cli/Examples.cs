@@ -23,6 +23,10 @@ internal static class Examples
         [
             "quorate map put settings color blue", "quorate map put settings limits '{\"rate\":5}'", "quorate map get settings color",
         ],
+        "quorate sessions" or "quorate sessions list" => ["quorate sessions", "quorate sessions list --group orders --json"],
+        "quorate sessions show" => ["quorate sessions show 0x100000000000005@0"],
+        "quorate sessions end" => ["quorate sessions end 0x100000000000005@0"],
+        "quorate break" => ["quorate break lock deploy", "quorate break election billing --token 4294967301 --yes"],
         "quorate shell" =>
         [
             "quorate shell --servers 10.0.0.1:2181", "printf 'map put settings color blue\\nmap list settings\\n' | quorate shell",

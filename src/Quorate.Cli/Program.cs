@@ -43,6 +43,7 @@ internal static class Program
                 LockCommand.Create(), HolderCommand.Create(), MapCommand.Create(), CounterCommand.Create(), GossipCommand.Create(),
                 QueueCommand.Create(), MessageCommands.Publish(), MessageCommands.Subscribe(),
                 ShellCommand.Create(), Backup.BackupCommand.Create(),
+                SessionsCommand.Create(), BreakCommand.Create(),
                 RingCommand.Create(), KeysCommand.Create(), UserCommand.Create(), SettingsCommand.Create(), TransferCommand.Create(), RecoverCommand.Create(), BenchCommand.Create(),
                 SimCommand.Create(), ExploreCommand.Create(), ChaosCommand.Create(), ReplayCommand.Create(),
         };

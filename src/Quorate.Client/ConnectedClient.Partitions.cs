@@ -32,6 +32,8 @@ internal sealed partial class ConnectedClient
 
     public override QuorateMembers Members => new ConnectedMembers(this);
 
+    public override QuorateSessions Sessions => new ConnectedSessions(this);
+
     public override QuorateMessages Messages => new ConnectedMessages(this);
 
     public Messaging Messaging { get; } = new();

@@ -129,6 +129,9 @@ public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposabl
     /// <summary>Gets the API that lists and watches the cluster's members and clients.</summary>
     public virtual QuorateMembers Members => throw new NotSupportedException();
 
+    /// <summary>Gets the API with which administrators list and end sessions, and break locks.</summary>
+    public virtual QuorateSessions Sessions => throw new NotSupportedException();
+
     /// <summary>Gets the API that sends messages to other clients without storing them.</summary>
     public virtual QuorateMessages Messages => throw new NotSupportedException();
 

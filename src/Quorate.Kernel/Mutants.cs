@@ -171,6 +171,10 @@ enum Mutant
     FenceJudgedByOtherLog, FenceTokenTrusted, FenceFloorUnsynced, FenceFloorOutdated, FenceUnreachableIsLost, FenceSpellingKept,
     FenceSpellingsUnmerged, BareFenceIsDefault,
 
+    // Revoked sessions (sessions.md §9)
+    RevokedReleasedAtOnce, RevokedNotCountedAnew, RevokedPingsAnswered, RevokedReportEchoed, RevokedPulseEchoed, RevokedAttaches,
+    RevokedNotInSnapshot,
+
     // Groups partitioned by key (keys.md)
     OlderClientRoutesByName, ForeignKeyAccepted, EmptiedPartitionTrustsOldToken, MergeSkipsMissingPage, FollowShowsPartOfVersion,
     FollowCompleteAfterOnePartition, KnownGroupLookedUpAgain,

@@ -10,7 +10,7 @@ namespace Quorate.Primitives;
 /// </summary>
 internal sealed partial class PartitionStateMachine(DataTree tree, RowStore space)
     : IStateMachine, ISlicedMachine, ISweepingMachine, IConfigurableMachine, INumberingMachine, IPreparingMachine, IFencingMachine,
-        IIdIssuingMachine
+        IIdIssuingMachine, IRevokingMachine
 {
     private bool _treeEnded;
 
@@ -31,6 +31,8 @@ internal sealed partial class PartitionStateMachine(DataTree tree, RowStore spac
         if (PrimitiveRequest.Is(request)) Store.Prepare(context, request, transaction);
         else tree.Prepare(context, request, transaction);
     }
+
+    public long RevokedBy(ReadOnlySpan<byte> transaction, long zxid) => Revocations.RevokedBy(transaction, zxid);
 
     public void PrepareSessionEnd(long sequence, long session) => PrepareSessionEnd(sequence, session, int.MaxValue);
 

@@ -53,6 +53,9 @@ public enum WorldKind
 
     /// <summary>Complete members of a cluster that grows to many members and partitions, rebalances and shrinks.</summary>
     Scale,
+
+    /// <summary><see cref="Typed"/>, plus administrators that break locks and end sessions.</summary>
+    Revocations,
 }
 
 /// <summary>The options of a run. Together with the seed, they determine it completely.</summary>

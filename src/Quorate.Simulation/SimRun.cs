@@ -25,7 +25,7 @@ internal static class SimRun
         {
             WorldKind.Cas => RunCas(seed, options),
             WorldKind.Served or WorldKind.Typed or WorldKind.Queues or WorldKind.Groups or WorldKind.Rumours => RunServed(seed, options),
-            WorldKind.Keys => RunServed(seed, options),
+            WorldKind.Keys or WorldKind.Revocations => RunServed(seed, options),
             WorldKind.Scale => RunScale(seed, options),
             WorldKind.Pbft => RunPbft(seed, options),
             WorldKind.Swim => RunSwim(seed, options),

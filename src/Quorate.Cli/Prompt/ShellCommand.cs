@@ -67,6 +67,7 @@ internal static class ShellCommand
         new System.CommandLine.Help.HelpOption(), MapCommand.Create(), CounterCommand.Create(), LockCommand.Create(),
             HolderCommand.Create(), QueueCommand.Create(), PrimitiveCommands.List(), PrimitiveCommands.Delete(),
         MessageCommands.Publish(), MessageCommands.Subscribe(),
+        SessionsCommand.Create(), BreakCommand.Create(),
         StatusCommand.Create(), MembersCommand.Create(), GroupsCommand.Create(), RingCommand.Create(), TransferCommand.Create(),
     }, ExamplesOf);
 

@@ -177,7 +177,7 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
             + "cancellation token to wait longer.");
     }
 
-    private async Task<IReadOnlyList<GroupRow>> ReadAsync(string name, CancellationToken cancellationToken)
+    public async Task<IReadOnlyList<GroupRow>> ReadAsync(string name, CancellationToken cancellationToken)
     {
         try
         {

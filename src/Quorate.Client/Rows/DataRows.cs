@@ -63,6 +63,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         PrimitiveKind.Inventory => "primitives",
         PrimitiveKind.Election => "election",
         PrimitiveKind.List => "list",
+        PrimitiveKind.Sessions => "sessions",
         PrimitiveKind.Own => "custom",
         PrimitiveKind.Groups => "groups",
         _ => kind.ToString(),
@@ -257,7 +258,7 @@ internal sealed class DataRows(PartitionClient client, PrimitiveKind kind, strin
         AnswerCode.NotAllowed => RefusalTexts.NotAllowed(reason),
         AnswerCode.Locked => new QuorateUnavailableException($"Cannot access {this}: {reason}"),
         AnswerCode.NoRoom => CapacityErrors.Of(reason),
-        AnswerCode.Invalid when kind == PrimitiveKind.Groups =>
+        AnswerCode.Invalid when kind is PrimitiveKind.Groups or PrimitiveKind.Sessions =>
             new InvalidOperationException(RefusalTexts.RewordPhrases(RefusalTexts.Reword(reason))),
         AnswerCode.Invalid => new InvalidOperationException($"The cluster rejected the request for {this}: {RefusalTexts.Reword(reason)}"),
         _ => new QuorateException($"The cluster returned the unexpected code {code} for {this}: {reason}"),

@@ -16,7 +16,11 @@ namespace Quorate.Kernel;
 /// </param>
 internal readonly record struct PrepareContext(
     long Sequence, long Session, long TimeMillis, int MaxBytes, PublicKey Key = default, long Zxid = 0, long ClockMillis = 0,
-    byte Member = 0, int Witnesses = 1);
+    byte Member = 0, int Witnesses = 1)
+{
+    /// <summary>Gets the sessions that the request may revoke.</summary>
+    public IRevocableSessions? Sessions { get; init; }
+}
 
 /// <summary>The context in which a transaction is applied.</summary>
 /// <param name="Index">The log position.</param>

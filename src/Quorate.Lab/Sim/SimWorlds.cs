@@ -17,7 +17,7 @@ internal sealed class SimWorlds
         {
             null => Names,
             "caspaxos" => ["core"],
-            "pbft" => ["busy", "served", "typed", "queues"],
+            "pbft" => ["busy", "served", "typed", "queues", "revocations"],
             "primary-backup" => ["core", "calm", "busy"],
             "2pc" or "3pc" or "3pc-cut" or "swim" or "gossip" => [],
             "totem" => [.. Names.Except(["tree", "scale"])],
@@ -42,6 +42,7 @@ internal sealed class SimWorlds
             (_, "keys") => _ => WorldKind.Keys,
             (_, "scale") => _ => WorldKind.Scale,
             (_, "rumours") => _ => WorldKind.Rumours,
+            (_, "revocations") => _ => WorldKind.Revocations,
             (_, "tree") => _ => WorldKind.Tree,
             (_, "calm") => _ => WorldKind.Calm,
             (_, "busy") => _ => WorldKind.Busy,
@@ -58,7 +59,7 @@ internal sealed class SimWorlds
         ];
 
     public static string[] Names { get; } =
-        ["core", "calm", "busy", "served", "typed", "queues", "groups", "keys", "rumours", "tree", "scale"];
+        ["core", "calm", "busy", "served", "typed", "queues", "groups", "keys", "rumours", "tree", "scale", "revocations"];
 
     public SimOptions Of(ulong seed, SimOptions options) => options with { World = _kindOf(seed), Protocol = _core };
 

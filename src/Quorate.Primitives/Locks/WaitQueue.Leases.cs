@@ -15,7 +15,7 @@ internal sealed partial class WaitQueue
         long number = r.Int64(), token = r.Int64(), millis = LeaseOf(ref r);
         Span<byte> key = stackalloc byte[WaitQueueKeys.EntryBytes];
         WaitQueueKeys.WriteEntry(key, rows.Session, number);
-        if (!rows.TryGet(key, out var row) || token == 0 || Decode(row.Value).Token != token) return AnswerCode.No;
+        if (!rows.TryGet(key, out var row) || token == 0 || Decode(row.Value).Token != token || IsRevoked(row)) return AnswerCode.No;
         bool tells = true;
         Mutants.Swap(Mutant.LeaseEndUntold, ref tells, false);
         rows.Put(key, row.Value, owner: 0, tells, millis);
@@ -25,7 +25,7 @@ internal sealed partial class WaitQueue
     private static AnswerCode Renew(ref ByteReader r, Rows rows)
     {
         long token = r.Int64(), millis = LeaseOf(ref r);
-        if (!TryFindLeased(token, rows, out var key, out _)) return AnswerCode.No;
+        if (!TryFindLeased(token, rows, out var key, out var row) || IsRevoked(row)) return AnswerCode.No;
         rows.SetTtl(key, millis);
         return AnswerCode.Done;
     }
@@ -50,6 +50,8 @@ internal sealed partial class WaitQueue
         key = first.Value;
         return rows.TryGet(key, out row) && row.TtlMillis != 0 && Decode(row.Value).Token == token;
     }
+
+    private static bool IsRevoked(in Row row) => (WaiterEntry.FlagsOf(row.Value) & EntryFlags.Revoked) != 0;
 
     private static long LeaseOf(ref ByteReader r) => r.Int64() is >= 1 and <= MaxLeaseMillis and var millis ? millis
         : throw new FunctionException($"a lease has 1 to {MaxLeaseMillis} milliseconds");

@@ -24,6 +24,7 @@ internal static class PrimitiveKinds
             [PrimitiveKind.ReaderWriterLock] = new WaitQueue(PrimitiveKind.ReaderWriterLock),
             [PrimitiveKind.Semaphore] = new WaitQueue(PrimitiveKind.Semaphore),
             [PrimitiveKind.Election] = new WaitQueue(PrimitiveKind.Election),
+            [PrimitiveKind.Sessions] = new Revocations(),
             [PrimitiveKind.Map] = data,
             [PrimitiveKind.Variable] = data,
             [PrimitiveKind.Counter] = data,

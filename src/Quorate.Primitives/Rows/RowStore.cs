@@ -107,16 +107,8 @@ internal sealed partial class RowStore
         answer.Text(refusal);
     }
 
-    /// <summary>Determines whether a session, as applied here, owns a row of a primitive whose kind and name match.</summary>
-    public bool Owns(long session, Func<PrimitiveKind, ReadOnlySpan<byte>, bool> match)
-    {
-        for (var cursor = _rows.SeekOwned(session); _rows.AtOwned(cursor) is not 0 and var row; cursor = _rows.NextOwned(cursor))
-        {
-            if (_rows[row].Owner != session) break;
-            if (RowKeys.TrySplit(_rows.Key(row), out var kind, out var name, out _) && match(kind, name)) return true;
-        }
-        return false;
-    }
+    /// <summary>Gets the rows that a session owns, as applied here.</summary>
+    public OwnedRows OwnedBy(long session) => new(_rows, session);
 
     /// <summary>Gets one row as applied here, even if a transaction has locked it. A watch begins with it.</summary>
     public bool TryGetRow(PrimitiveKind kind, ReadOnlySpan<byte> name, ReadOnlySpan<byte> key, out Row row)

@@ -201,7 +201,7 @@ internal sealed class RowTable : IMeasuredState
     }
 
     /// <summary>Returns the position of a session's first row. Rows of other owners follow its last one.</summary>
-    public SortedRows<RowsByOwner>.Cursor SeekOwned(long session) => _owned!.Seek(session, default);
+    public SortedRows<RowsByOwner>.Cursor SeekOwned(long session, ReadOnlySpan<byte> from = default) => _owned!.Seek(session, from);
 
     public int AtOwned(SortedRows<RowsByOwner>.Cursor cursor) => _owned!.At(cursor);
 

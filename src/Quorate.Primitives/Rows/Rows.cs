@@ -72,6 +72,9 @@ internal sealed class Rows
     /// <summary>Gets the session that sent the command, or 0 in a notification of a row's end.</summary>
     public long Session { get; private set; }
 
+    /// <inheritdoc cref="PrepareContext.Sessions"/>
+    internal IRevocableSessions? Sessions { get; private set; }
+
     /// <summary>Gets the number of the command, which is unique in its session.</summary>
     public long Number { get; private set; }
 
@@ -264,7 +267,7 @@ internal sealed class Rows
     /// <param name="runningMillis">The running time from which a new time to live counts.</param>
     internal void BeginCommand(in PrepareContext context, PrimitiveKind kind, ReadOnlySpan<byte> name, long number, long runningMillis)
     {
-        (_runningMillis, ClockMillis) = (runningMillis, context.ClockMillis);
+        (_runningMillis, ClockMillis, Sessions) = (runningMillis, context.ClockMillis, context.Sessions);
         Begin(kind, name);
         (_reads, Session, Number, Version, TimeMillis) = (false, context.Session, number, context.Zxid, context.TimeMillis);
         (_remainingBytes, HasLeader) = (context.MaxBytes / 2, context.ClockMillis != 0);

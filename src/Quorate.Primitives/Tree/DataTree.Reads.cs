@@ -35,6 +35,7 @@ internal sealed partial class DataTree
     public bool IsComputed(int node) => _rows[node].DataSource != NodeDataSource.AsStored;
 
     public long Czxid(int node) => _rows[node].Czxid;
+    public ulong PathHashOf(int node) => _rows[node].PathHash;
 
     /// <summary>Returns the parent, or 0 for the root.</summary>
     public int ParentOf(int node) => _rows[node].Parent;
@@ -159,6 +160,4 @@ internal sealed partial class DataTree
             if (_rows[node].Next != 0) return _rows[node].Next;
         return 0;
     }
-
-    private int CompareNames(int x, int y) => Name(x).SequenceCompareTo(Name(y));
 }

@@ -32,7 +32,7 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
         _owned = new OwnedLists(_sides, _rows);
         _pending = new PendingChanges(_access, _quotas);
         _byAge = CompareAge;
-        _byName = CompareNames;
+        _byName = (x, y) => Name(x).SequenceCompareTo(Name(y));
         _byPath = ComparePaths;
         InsertInitialNodes();
     }

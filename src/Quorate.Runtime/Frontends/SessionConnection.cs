@@ -12,6 +12,9 @@ internal enum AttachStatus : byte
 
     /// <summary>In a Byzantine group, other members must vouch first. Frontends never see this value (pbft.md §17 H4).</summary>
     Claimed,
+
+    /// <summary>An administrator has revoked the session, and it has not expired yet (sessions.md §9).</summary>
+    Revoked,
 }
 
 /// <summary>The result of a session handshake, as decided through the log (sessions.md §5.2).</summary>
@@ -41,6 +44,9 @@ internal abstract class SessionConnection
     public int TimeoutMillis { get; internal set; }
 
     public bool Handshaking { get; internal set; }
+
+    /// <summary>Gets what administrators see of the client.</summary>
+    public virtual Wire.ClientDescription Description => new("member", "", "", "");
 
     /// <summary>Numbered requests of this connection that are not applied here yet.</summary>
     public int Unapplied { get; internal set; }
@@ -177,6 +183,9 @@ internal interface ISessions
 
     /// <summary>Determines whether the session exists in this member's applied state.</summary>
     bool Knows(long session) => false;
+
+    /// <summary>Gets the view of all sessions that administrators use.</summary>
+    Sessions.SessionInspector? Inspector => null;
 
     int PendingSyncs => 0;
 

@@ -89,7 +89,8 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
         var r = new ByteReader(request.Body);
         r.Int32();
         ulong low = r.UInt64(), high = r.UInt64();
-        if (context.Table.Find(request.Session) is { } s && s.Password == new UInt128(high, low)) s.TouchedAt = context.ExpiryMicros;
+        if (context.Table.Find(request.Session) is { IsRevoked: false } s && s.Password == new UInt128(high, low))
+            s.TouchedAt = context.ExpiryMicros;
     }
 
     private void RecordFrame(MemberStream stream, in Sender from, long frame)
@@ -126,6 +127,17 @@ internal sealed class LeaderSessions(SessionContext context, SessionPrepare prep
         if (context.TryRenew(keepAlive.Session, new Attachment(stream.Member.Value, report.Run, keepAlive.Connection))) return true;
         // There is nothing to close. An attach that is not applied here yet loses nothing, because applying it renews the session.
         if (keepAlive.IsGone) return true;
+        if (context.Table.Find(keepAlive.Session) is { IsRevoked: true } revoked)
+        {
+#if MUTANTS
+            if (Mutants.On(Mutant.RevokedReportEchoed)) return true;
+#endif
+            // The member lags. Its pings stay unanswered until it reports that the connection is closed (sessions.md §9.1).
+            revoked.TouchedAt = context.ExpiryMicros;
+            if (stream.StaleConnections.Count < MaxStaleConnections)
+                stream.StaleConnections.Add((revoked.Id, report.Run, keepAlive.Connection));
+            return false;
+        }
 #if MUTANTS
         if (Mutants.On(Mutant.VerdictsLeftOut)) return true;
         if (Mutants.On(Mutant.VerdictOfWhoLags)) reporterApplied = 0;

@@ -58,15 +58,18 @@ internal sealed class PulseExchange(SessionContext context, KeepAliveReports rep
         var report = KeepAliveReport.Read(ref r);
         int count = r.Count(KeepAlive.Bytes);
         if (r.Failed || streams.ForSender(from, report.Run) is not { } stream) return;
+        bool processed = true;
         for (int i = 0; i < count; i++)
         {
             var keepAlive = KeepAlive.Read(ref r);
             context.TryRenew(keepAlive.Session, new Attachment(from.Id.Value, report.Run, keepAlive.Connection));
+            processed &= keepAlive.IsGone || !context.Table.IsRevoked(keepAlive.Session); // sessions.md §9.1
         }
+        Mutants.Swap(Mutant.RevokedPulseEchoed, ref processed, true);
         stream.Settings = pulse.Settings;
         stream.LastContact = context.NowMicros;
         // Even a late pulse is echoed: its sender counts from the sending, and the sessions were renewed here no earlier than that.
-        stream.OnReportPart(report, processed: true);
+        stream.OnReportPart(report, processed);
         if (pulse.EchoRun != context.Origin.Run) return;
         reports.OnPeerEcho(from.Id, pulse.Echo);
         UpdateProof();

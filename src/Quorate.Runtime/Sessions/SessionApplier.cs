@@ -10,6 +10,7 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
 {
     private readonly SessionTable _table = context.Table;
     private readonly ByteWriter _result = new(4096);
+    private readonly IRevokingMachine? _revoking = context.Machine as IRevokingMachine;
     private ApplyContext _ending;
 
     /// <summary>Gets the result of the last transaction that was applied with a request for it.</summary>
@@ -112,9 +113,25 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
         bool isWrite = command.Kind == CommandKind.Write;
         long zxid = isWrite ? ApplyToMachine(command, connection is not null) : CloseSession(command.Session, connection);
         if (mine) window.RemoveFirst();
-        if (connection is null || connection.IsGone) return;
-        connection.Unapplied--;
-        connection.OnApplied(zxid, isWrite ? _result.Written : default);
+        if (connection is { IsGone: false })
+        {
+            connection.Unapplied--;
+            connection.OnApplied(zxid, isWrite ? _result.Written : default);
+        }
+        // After the response, because a client may revoke its own session.
+        if (isWrite && _revoking?.RevokedBy(command.Body, zxid) is long revoked and not 0) Revoke(revoked);
+    }
+
+    /// <summary>Cuts a session off from its client, and starts its timeout for the last time (sessions.md §9.1).</summary>
+    private void Revoke(long id)
+    {
+        if (_table.Find(id) is not { IsRevoked: false } session) return;
+        _table.Revoke(session);
+        session.TouchedAt = context.ExpiryMicros;
+        Mutants.Swap(Mutant.RevokedReleasedAtOnce, ref session.TouchedAt, long.MinValue / 2);
+        var connection = clients.ConnectionOf(id);
+        Mutants.Swap(Mutant.RevokedPingsAnswered, ref connection, null);
+        if (connection is not null) clients.Disconnect(connection, ClosingReasons.SessionRevoked);
     }
 
     /// <summary>Applies a transaction of the state machine, and returns its zxid.</summary>

@@ -60,10 +60,13 @@ internal sealed class SessionContext(ReplicaId self, StreamPosition origin, Sess
 
     public Attachment AttachmentOf(SessionConnection connection) => new(self.Value, origin.Run, connection.Number);
 
-    /// <summary>Restarts the timeout of a session. Returns false if the session is unknown or attached to another connection.</summary>
+    /// <summary>Restarts the timeout of a session. Returns false if the session is unknown, revoked or attached elsewhere.</summary>
     public bool TryRenew(long session, in Attachment attached)
     {
-        if (Table.Find(session) is not { } known || known.Attached != attached) return false;
+#if MUTANTS
+        if (Mutants.On(Mutant.RevokedPingsAnswered) && Table.IsRevoked(session)) return true;
+#endif
+        if (Table.Find(session) is not { IsRevoked: false } known || known.Attached != attached) return false;
         known.TouchedAt = ExpiryMicros;
         return true;
     }
@@ -71,7 +74,13 @@ internal sealed class SessionContext(ReplicaId self, StreamPosition origin, Sess
     /// <summary>Restarts the timeout of every session, because this member could not receive their keep-alives until now.</summary>
     public void RenewAll()
     {
-        foreach (var s in Table.Sessions) s.TouchedAt = ExpiryMicros;
+        foreach (var s in Table.Sessions)
+        {
+#if MUTANTS
+            if (Mutants.On(Mutant.RevokedNotCountedAnew) && s.IsRevoked) continue;
+#endif
+            s.TouchedAt = ExpiryMicros;
+        }
     }
 
     /// <summary>Stands in for the frontend before bootstrap and in tests.</summary>

@@ -17,6 +17,12 @@ internal enum SessionFrame : byte
 
     /// <summary>The receiver's key to a session whose password a client presented, so that it can vouch (pbft.md §17 H4).</summary>
     Key = 5,
+
+    /// <summary>Requests descriptions of clients from a member that has announced V7. UInt64 run; Int64 id; Sized sessions.</summary>
+    Describe = 6,
+
+    /// <summary>The response: the run and id of the request; Sized descriptions.</summary>
+    Described = 7,
 }
 
 /// <summary>A leader's session heartbeat (sessions.md §4.3, §6). It is sent only while the leader's prepare stage is open.</summary>

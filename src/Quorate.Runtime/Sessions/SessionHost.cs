@@ -45,6 +45,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
         _window = new RequestWindow(_context);
         _clients = new SessionClients(_context, _window, source);
         _reports = new KeepAliveReports(_context, _clients);
+        Inspector = new SessionInspector(_context, _clients);
         _pings = new PendingPings(_context, _reports);
         _proposals = new SessionProposals(_context);
         _syncs = new SyncWaiters(_context, _proposals);
@@ -73,6 +74,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public ulong Directory => _context.Origin.Directory;
 
     public SessionTable Table => _context.Table;
+    public SessionInspector Inspector { get; }
     public IStateMachine Machine => _context.Machine;
     public long AppliedIndex => _context.AppliedIndex;
     public ulong AppliedTerm { get; private set; }
@@ -305,6 +307,8 @@ internal sealed class SessionHost : ISessions, IReplicaState
             case SessionFrame.Beat: _follower.OnHeartbeat(from, ref r); break;
             case SessionFrame.Pulse: _pulses.OnPulse(from, ref r); break;
             case SessionFrame.Key: _vouching.OnKey(from, ref r); break;
+            case SessionFrame.Describe: Inspector.OnDescribe(from, ref r); break;
+            case SessionFrame.Described: Inspector.OnDescribed(from.Id, ref r); break;
             default: r.Fail(); break;
         }
         return !r.Failed;
@@ -328,6 +332,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public void EndTurn()
     {
         _gate.Update();
+        Inspector.Poll();
         if (OrdersRequests) _pulses.Send();
         else if (_prepare.IsOpen) _leader.SendHeartbeats();
         else _follower.Send();

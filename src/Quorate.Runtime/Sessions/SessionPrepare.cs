@@ -4,8 +4,9 @@ namespace Quorate.Runtime.Sessions;
 /// Validates requests and turns each into exactly one log entry (sessions.md §2). It decides in log order, from the applied state and the
 /// changes that are prepared but not yet applied. Apply then checks only the fence.
 /// </summary>
-internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, int maxEntryBytes)
+internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, int maxEntryBytes) : IRevocableSessions
 {
+    private readonly IRevokingMachine? _revoking = machine as IRevokingMachine;
     private readonly Dictionary<long, PendingSession> _pending = [];
     private readonly Queue<(long Sequence, long Session)> _order = new();
     private readonly StreamPosition[] _positions = new StreamPosition[256];
@@ -14,7 +15,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     private struct PendingSession
     {
         public long Sequence;
-        public bool Ended;
+        public bool Ended, Revoked;
         public Attachment Attached;
         public UInt128 Password;
         public int TimeoutMillis;
@@ -115,11 +116,11 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
             case CommandKind.Attach:
                 PrepareAttach(ref command, request, connection, into);
                 return;
-            case CommandKind.Write when IsAttached(request.Session, connection):
+            case CommandKind.Write when IsAttached(request.Session, connection) && !IsRevoked(request.Session):
                 command.WriteHeader(into);
-                machine.Prepare(Context(request.Session, command.Stamp), request.Body, into);
+                PrepareWrite(Context(request.Session, command.Stamp) with { Sessions = this }, request.Body, into);
                 return;
-            case CommandKind.Close when IsAttached(request.Session, connection):
+            case CommandKind.Close when IsAttached(request.Session, connection) && !IsRevoked(request.Session):
                 command.WriteHeader(into);
                 End(request.Session);
                 return;
@@ -221,6 +222,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         bool fits = locked ? SessionKeys.Fits(session!, connection.Member, given) : password == given;
         var result = ended ? Frontends.AttachStatus.UnknownSession
             : !fits ? Frontends.AttachStatus.WrongPassword
+            : IsRevoked(request.Session) ? Frontends.AttachStatus.Revoked
             : locked && session!.Attached.Member != connection.Member ? Frontends.AttachStatus.Claimed
             : Frontends.AttachStatus.Attached;
         if (timeout == 0) timeout = pending ? p.TimeoutMillis : session?.TimeoutMillis ?? 0; // 0 keeps the current timeout
@@ -242,6 +244,32 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         ulong low = r.UInt64(), high = r.UInt64();
         AddPending(SessionTable.IdOf(connection.Member, ++_opened),
             new PendingSession { Attached = connection, Password = new UInt128(high, low), TimeoutMillis = timeout });
+    }
+
+    private void PrepareWrite(in PrepareContext context, ReadOnlySpan<byte> request, ByteWriter into)
+    {
+        int start = into.Length;
+        machine.Prepare(context, request, into);
+        if (_revoking?.RevokedBy(into.Written[start..], context.Zxid) is long id and not 0 && StateOf(id) is { Ended: false } state)
+            AddPending(id, state with { Revoked = true });
+    }
+
+    public RevocationTarget? FindTarget(long session, long requester)
+    {
+        if (StateOf(session) is not { Ended: false, Attached.Member: var member } target) return null;
+        bool trustsOthers = table.Find(session) is not { Locks.Length: > 0 };
+        return new(target.TimeoutMillis, member, member != 0 && (trustsOthers || StateOf(requester).Attached.Member == member));
+    }
+
+    private PendingSession StateOf(long session) => _pending.TryGetValue(session, out var pending) ? pending
+        : table.Find(session) is not { } s ? new() { Ended = true }
+        : new() { Attached = s.Attached, Password = s.Password, TimeoutMillis = s.TimeoutMillis, Revoked = s.IsRevoked };
+
+    private bool IsRevoked(long session)
+    {
+        bool revoked = table.IsRevoked(session) || (_pending.TryGetValue(session, out var pending) && pending.Revoked);
+        Mutants.Swap(Mutant.RevokedAttaches, ref revoked, false);
+        return revoked;
     }
 
     private bool IsAttached(long session, in Attachment connection)

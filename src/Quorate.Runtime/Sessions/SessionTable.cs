@@ -16,6 +16,9 @@ internal sealed class Session
 
     public Attachment Attached { get; internal set; }
 
+    /// <summary>Gets a value indicating whether the session only waits for its expiry (sessions.md §9).</summary>
+    public bool IsRevoked { get; internal set; }
+
     /// <summary>When this member last saw a keep-alive, on the clock of <see cref="TurnTime.TimeoutClockMicros"/>. Not replicated.</summary>
     internal long TouchedAt;
 
@@ -230,8 +233,22 @@ internal sealed class SessionTable
         _fingerprintSum += FingerprintOf(session);
     }
 
+    private readonly SortedSet<long> _revoked = [];
+
+    public bool IsRevoked(long session) => _revoked.Contains(session);
+
+    public void Revoke(Session session)
+    {
+        _fingerprintSum -= FingerprintOf(session);
+        _claims.Remove(session.Id);
+        _revoked.Add(session.Id);
+        session.IsRevoked = true;
+        _fingerprintSum += FingerprintOf(session);
+    }
+
     public void Remove(Session session)
     {
+        _revoked.Remove(session.Id);
         _fingerprintSum -= FingerprintOf(session);
         _votes.Remove(session.Id);
         _claims.Remove(session.Id);
@@ -313,10 +330,14 @@ internal sealed class SessionTable
         w.Byte(0);
         w.Int32(_sessions.Count);
         foreach (var s in sorted ? _sessions.OrderBy(static s => s.Id) : (IEnumerable<Session>)_sessions) Write(s, w.Take(SessionBytes));
-        if (Settings.Length + _proposedSettings.Count > 0) WriteOrdered(w);
+        if (Settings.Length + _proposedSettings.Count + _revoked.Count > 0) WriteOrdered(w);
+#if MUTANTS
+        if (Mutants.On(Mutant.RevokedNotInSnapshot)) return;
+#endif
+        foreach (long session in _revoked) w.Int64(session);
     }
 
-    // Under a trusted leader this part is omitted, which keeps the original format of the table.
+    // Under a trusted leader this part is omitted unless a session is revoked, which keeps the original format of the table.
     private void WriteOrdered(ByteWriter w)
     {
         w.Sized(Settings);
@@ -400,6 +421,11 @@ internal sealed class SessionTable
         for (int left = r.Count(17); left > 0; left--) _lastVotes[r.Byte()] = (r.UInt64(), r.Int64());
         for (int left = r.Count(5); left > 0; left--) _proposedSettings[r.Byte()] = r.Sized().ToArray();
         ReadLocks(ref r);
+        while (r.Ok && !r.AtEnd)
+        {
+            if (Find(r.Int64()) is { } revoked) Revoke(revoked);
+            else r.Fail();
+        }
     }
 
     private const int SessionBytes = 45;
@@ -455,6 +481,7 @@ internal sealed class SessionTable
         _proposedSettings.Clear();
         _lastVotes.Clear();
         _claims.Clear();
+        _revoked.Clear();
         Array.Clear(_positions);
         _lastPosition = 0;
         OpenedTerm = r.UInt64();
@@ -488,6 +515,7 @@ internal sealed class SessionTable
         print.Add((ulong)s.Attached.Member);
         print.Add(s.Attached.Run);
         print.Add(s.Attached.Connection);
+        if (s.IsRevoked) print.Add(1L);
         return print.Value;
     }
 }

@@ -64,7 +64,7 @@ internal sealed class SessionVouching(SessionContext context, SessionClients cli
         var attached = new Attachment(from.Id.Value, r.UInt64(), r.Int64());
         var key = r.Bytes(16);
         if (r.Failed || !context.Configuration.Names(from.Id, from.Directory) || _table.Find(session) is not { } known) return;
-        if (!SessionKeys.Fits(known, context.Self.Value, BinaryPrimitives.ReadUInt128LittleEndian(key))) return;
+        if (known.IsRevoked || !SessionKeys.Fits(known, context.Self.Value, BinaryPrimitives.ReadUInt128LittleEndian(key))) return;
         known.TouchedAt = context.ExpiryMicros;
         if (_keys.TryGetValue(session, out var k) && k.For == attached) _keys[session] = k with { ReceivedAt = context.NowMicros };
         else _keys[session] = new ReceivedKey(attached, context.NowMicros, long.MinValue / 2);

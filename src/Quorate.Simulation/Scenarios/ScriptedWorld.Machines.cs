@@ -231,7 +231,7 @@ internal sealed partial class ScriptedWorld
     private SimMember MemberOf(string name) => _members.TryGetValue(CommandTokens.NumberOf(name), out var member) ? member
         : throw new ScenarioException($"there is no member {name}");
 
-    private IScriptedClient ClientOf(string name) => _clients.TryGetValue(name, out var client) ? client : throw new ScenarioException($"there is no client {name}");
+    public IScriptedClient ClientOf(string name) => _clients.TryGetValue(name, out var client) ? client : throw new ScenarioException($"there is no client {name}");
 
     private int MachineOf(string name) => _clients.TryGetValue(name, out var client) ? client.Machine : MemberOf(name).Network.Number;
 }

@@ -82,7 +82,7 @@ internal sealed class ServedWorld : IMemberWorld
     public bool IsTyped => HasLocks || _options.World is WorldKind.Queues or WorldKind.Keys;
 
     /// <summary>Whether the typed clients use locks, maps and counters.</summary>
-    private bool HasLocks => _options.World is WorldKind.Typed or WorldKind.Groups or WorldKind.Rumours;
+    private bool HasLocks => _options.World is WorldKind.Typed or WorldKind.Groups or WorldKind.Rumours or WorldKind.Revocations;
 
     /// <summary>Whether the members track presence and relay messages.</summary>
     public bool WatchesPeers => _falsePresence is not null;

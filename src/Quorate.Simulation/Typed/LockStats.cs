@@ -34,4 +34,7 @@ internal sealed record LockStats
 
     /// <summary>Acknowledged downgrades from writer to reader.</summary>
     public long Downgrades { get; set; }
+
+    /// <summary>Acknowledged revocations of sessions.</summary>
+    public long Revocations { get; set; }
 }

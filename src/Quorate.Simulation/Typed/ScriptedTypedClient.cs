@@ -73,6 +73,13 @@ internal sealed class ScriptedTypedClient : ClientTurns, IScriptedClient, IEvent
                 WakeSoon();
                 if (waits) Await(() => _asking > 0, "waits for an answer");
                 break;
+            case "revoke":
+                string other = tokens.Next("a client");
+                _asking++;
+                Core.Commands.Submit(new RevokeCommand(_world.ClientOf(other).Sessions[0], code => Answered($"revoke {other}: {code}")));
+                WakeSoon();
+                if (waits) Await(() => _asking > 0, "waits for an answer");
+                break;
             case "close":
                 foreach (var mine in _locks.Values) mine.Forget();
                 Core.Close();

@@ -43,6 +43,7 @@ internal sealed class TypedClient : ClientTurns, IServedClient, IEventLog
         for (int i = 1 + (int)data.Below(2); i > 0; i--) _users.Add(new DataUser(world, this, data.Next()));
         _users.Add(new SharedLockUser(world, this, seed ^ 0x5EAD));
         _users.Add(_follower = new MapFollower(world, this, data.Next()));
+        if (world.Kind == WorldKind.Revocations) _users.Add(new LockBreaker(world, this, seed ^ 0xB2EA));
         if (world.WatchesPeers) _users.Add(new MessageUser(world, this, seed ^ 0x3E55));
     }
 

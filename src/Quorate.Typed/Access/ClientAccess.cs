@@ -21,6 +21,7 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     public bool IsLoggingIn => _check is not null;
 
     public bool IsAuthenticated => _user is not null;
+    public string UserName => _auditName;
 
     /// <summary>Whether the client has logged in with a password or a certificate.</summary>
     public bool HasProvedIdentity => _user is { Proof: not Proof.None };
@@ -84,7 +85,7 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     /// and keep its locks forever.
     /// </summary>
     public bool MayResume(RowStore space, long session) => _user is not { Proof: Proof.None, Rights: var rights }
-        || !space.Owns(session, (kind, name) => !PermissionRules.MayOwn(rights, kind, name));
+        || !space.OwnedBy(session).Any((kind, name) => !PermissionRules.MayOwn(rights, kind, name));
 
     /// <inheritdoc cref="UserRights.ReadablePrefixes"/>
     public IReadOnlyList<byte[]> ReadablePrefixes =>

@@ -57,6 +57,8 @@ internal static class PermissionRules
             Permission.Write => Unless(rights, Right.Write, "write", request) ?? MissingForSum(rights, request),
             Permission.Hold => Unless(rights, Right.Hold, "hold", request),
             Permission.Manage when request.Kind == PrimitiveKind.Own => rights.Allows(Right.Manage, []) ? null : "manage all groups",
+            Permission.Manage when request.Kind == PrimitiveKind.Sessions =>
+                rights.Allows(Right.Manage, []) ? null : "manage all groups, which is required to see or end sessions",
             Permission.Manage => Unless(rights, Right.Manage, "manage", request),
             Permission.ReadOrHold => Unless(rights, Right.Read | Right.Hold, "read", request),
             Permission.ReadOrWrite => Unless(rights, Right.Read | Right.Write, "read or write", request),

@@ -92,6 +92,8 @@ internal sealed class ConnectionCommands(TypedConnection client)
     /// <summary>Checks an authorized command against the limits of this member. It may restrict the encoded request.</summary>
     private Refusal? CheckLimits(in PrimitiveRequest command, in ClientRequest asked, ByteWriter request, int responseCost)
     {
+        if (command.Kind == PrimitiveKind.Sessions && SessionRequests.Validate(client, command) is { } invalid)
+            return new(AnswerCode.Invalid, invalid);
         if (CheckGroupCommand(command) is { } outdated) return new(AnswerCode.Invalid, outdated);
         if (KeyPlacement.Check(client.Frontend.Cluster.Keys, ClientFrame.Command, asked) is { } misplaced) return misplaced;
         int max = client.Sessions.MaxRequestBytes, bytes = request.Length;

@@ -89,7 +89,8 @@ internal abstract class FramedConnection : PacedConnection
     internal override void Disconnect(int level, string reason, string detail = "")
     {
         if (_stage == Stage.Gone) return;
-        if (_connection.Unsent > 0 || _stage == Stage.Fresh)
+        // A revoked session cannot be resumed, so its client needs the responses that are still buffered.
+        if ((_connection.Unsent > 0 && reason != ClosingReasons.SessionRevoked) || _stage == Stage.Fresh)
         {
             base.Disconnect(level, reason, detail);
             return;

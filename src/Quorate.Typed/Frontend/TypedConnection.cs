@@ -21,6 +21,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
 
     private readonly Queue<long> _pings = new();
     private long _confirmedInHello;
+    private string _clientName = "";
     private ConnectionCommands _commands = null!;
     private ConnectionReads _reads = null!;
 
@@ -34,6 +35,8 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
     internal int ListIndex { get; set; }
 
     internal ClientAccess Access { get; private set; } = null!;
+    public override ClientDescription Description => new("typed", _clientName, Access.UserName, Remote);
+
     internal LockWaits LockWaits => _lockWaits ??= new(this, _commands, _reads);
     internal FenceWaits FenceWaits => _fenceWaits ??= new(this, Access, _sessions, Frontend.Cluster);
     internal ConnectionPresence Presence => _presence ??= new(this, _connection.RemoteAddress);
@@ -180,7 +183,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         var password = r.Bytes(16);
         int timeout = r.Int32();
         _confirmedInHello = r.Int64();
-        r.Sized(); // the client's name, which only helps to read a recording
+        _clientName = ClientDescription.Truncate(ClientRequest.DisplayName(r.Sized()));
         if (r.Failed || !r.AtEnd || timeout <= 0) return false;
         if (!_sessions.Serving) RefuseHello(HandshakeResult.NotServing, 1, _sessions.NotServingReason);
         else if (session == 0 && !_sessions.AcceptsSessions) RefuseHello(HandshakeResult.NotServing, 2, ClosingReasons.DiskFull);
@@ -243,6 +246,7 @@ internal sealed class TypedConnection(TypedFrontend frontend, Connection connect
         {
             bool wrong = result.Status == AttachStatus.WrongPassword;
             if (wrong) RefuseHello(HandshakeResult.WrongPassword, 1, ClosingReasons.WrongPassword);
+            else if (result.Status == AttachStatus.Revoked) RefuseHello(HandshakeResult.UnknownSession, 1, ClosingReasons.SessionRevoked);
             else RefuseHello(HandshakeResult.UnknownSession, 1, ClosingReasons.UnknownSession);
             return;
         }

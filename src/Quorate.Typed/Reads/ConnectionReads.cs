@@ -137,6 +137,7 @@ internal sealed class ConnectionReads(TypedConnection client)
         r.Bool();
         var query = r;
         var asked = (PrimitiveKind)query.Byte();
+        if (asked == PrimitiveKind.Sessions && SessionRequests.TryAnswer(client, id, query)) return true;
         if (asked == PeerRecord.Kind) return client.Presence.Handle(id, ref query);
         if (asked == MessageLimits.Kind) return client.Messages.Handle(id, ref query);
         int start = client.BeginFrame(MemberFrame.Reply, id, client.Sessions.LastZxid);

@@ -45,6 +45,9 @@ internal enum PrimitiveKind : byte
 
     /// <summary>The listing of a partition's primitives (<see cref="InventoryOperation"/>). It has no rows.</summary>
     Inventory = 24,
+
+    /// <summary>The administration of sessions (<see cref="SessionOperation"/>). It has no rows.</summary>
+    Sessions = 25,
 }
 
 /// <summary>

@@ -65,6 +65,7 @@ internal static class OperationTable
             Of(Transactions, PrimitiveKind.Transaction);
             Of(Custom, PrimitiveKind.Own);
             Of(Groups, PrimitiveKind.Groups);
+            Of(Sessions, PrimitiveKind.Sessions);
             Of(Peers, PeerRecord.Kind);
             Of(Messages, MessageLimits.Kind);
             Gossip();
@@ -89,6 +90,19 @@ internal static class OperationTable
             Ask((byte)WaitQueueOperation.Candidates, "candidates", Permission.ReadOrHold);
             Command((byte)WaitQueueOperation.Transfer, "transfer", Permission.Hold, CapacityNeed.None);
             Command((byte)WaitQueueOperation.Evict, "evict", Permission.Hold, CapacityNeed.None);
+        }
+
+        private void Sessions()
+        {
+            Command((byte)SessionOperation.End, "end", Permission.Manage, CapacityNeed.None);
+            Command((byte)SessionOperation.Break, "break", Permission.Manage, CapacityNeed.None);
+            Ask((byte)SessionOperation.List, "list", Permission.Manage);
+            Ask((byte)SessionOperation.Resources, "resources", Permission.Manage);
+            Ask((byte)SessionOperation.Clients, "clients", Permission.Manage);
+            Ask((byte)SessionOperation.Holders, "holders", Permission.Manage);
+            Http("/api/sessions", Permission.Manage, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http("/api/sessions/{**key}", Permission.Manage, ServesData, HttpVerb.Get, HttpVerb.Head, HttpVerb.Delete);
+            Http("/api/break/{**key}", Permission.Manage, ServesData, HttpVerb.Get, HttpVerb.Head, HttpVerb.Post);
         }
 
         private void Leases()

@@ -58,7 +58,7 @@ internal enum WaitQueueOperation : byte
     Requests = 16,
 }
 
-/// <summary>The byte that follows the <see cref="WaiterEntry"/> in the row of an election's leader, unless it is 0.</summary>
+/// <summary>The byte that follows the <see cref="WaiterEntry"/> in the row of a leader or a lease, unless it is 0.</summary>
 [Flags]
 internal enum EntryFlags : byte
 {
@@ -69,6 +69,9 @@ internal enum EntryFlags : byte
 
     /// <summary>The leader was elected ahead of its turn, so its position in the queue is 0.</summary>
     Promoted = 2,
+
+    /// <summary>An administrator has broken the leased lock, so it cannot be renewed (sessions.md §9.1).</summary>
+    Revoked = 4,
 }
 
 /// <summary>The value of a waiter's row, which its client watches and other clients can read.</summary>

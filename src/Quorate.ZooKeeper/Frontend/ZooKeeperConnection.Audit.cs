@@ -12,6 +12,8 @@ internal sealed partial class ZooKeeperConnection
     private const int NamedPaths = 16, RefusedPathBytes = 1024;
     private readonly AuditedClient? _audited;
 
+    public override Quorate.Wire.ClientDescription Description => new("zookeeper", "", AuditUser, Remote);
+
     /// <summary>Gets the name in the client certificate, or otherwise the first identity that is not an IP address.</summary>
     private string AuditUser
     {

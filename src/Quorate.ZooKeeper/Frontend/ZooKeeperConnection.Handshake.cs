@@ -76,13 +76,9 @@ internal sealed partial class ZooKeeperConnection
         if (_stage == Stage.Gone) return;
         _stage = Stage.Handshaking;
         Count(OpCode.Notification, 0);
-        if (_lastZxidSeen <= _sessions.LastZxid)
-        {
-            RequestSession(session, password);
-            return;
-        }
-        _pendingConnect = new PendingConnect(session, password.ToArray());
-        _sessions.Sync(this);
+        if (_lastZxidSeen > _sessions.LastZxid) _pendingConnect = new PendingConnect(session, password.ToArray());
+        if (_pendingConnect is null) RequestSession(session, password);
+        else _sessions.Sync(this);
     }
 
     private void RequestSession(long session, ReadOnlySpan<byte> password)
@@ -127,7 +123,9 @@ internal sealed partial class ZooKeeperConnection
         BeginTurn();
         if (result.Status != AttachStatus.Attached)
         {
-            RefuseSession(result.Status == AttachStatus.WrongPassword ? ClosingReasons.WrongPassword : ClosingReasons.UnknownSession);
+            // A revoked session must not be reported as expired while its ephemeral nodes exist (sessions.md §9.2).
+            if (result.Status == AttachStatus.Revoked) Refuse(1, ClosingReasons.SessionRevoked);
+            else RefuseSession(result.Status == AttachStatus.WrongPassword ? ClosingReasons.WrongPassword : ClosingReasons.UnknownSession);
             return;
         }
         _stage = Stage.Open;

@@ -47,6 +47,20 @@ public class TypedWorldTests(ITestOutputHelper output)
         Assert.True(outcome.Broken is null, $"{outcome.Broken}: {outcome.Detail}");
     }
 
+    [Theory, InlineData("raft"), InlineData("multi-paxos"), InlineData("zab"), InlineData("totem"), InlineData("pbft")]
+    public void Revocations_under_faults_never_give_a_lock_two_owners(string protocol)
+    {
+        long revocations = 0;
+        for (ulong seed = 1; seed <= (ulong)Amounts.Of(3, 300); seed++)
+        {
+            var outcome = SimRun.Run(seed, Options with { World = WorldKind.Revocations, Protocol = protocol });
+            string again = $"./quorate sim --protocol {protocol} --world revocations --seed {seed} --fault-seconds 8";
+            Assert.True(outcome.Broken is null, $"{outcome.Broken} is broken; to see it again: {again}\n{outcome.Detail}");
+            revocations += outcome.Locks!.Revocations;
+        }
+        Assert.True(revocations > 0, "no session was revoked");
+    }
+
     /// <summary>Whatever members and clients believe of who is there, all other promises hold (gossip README, M6).</summary>
     [Fact]
     public void Lies_about_who_is_there_change_nothing_else()

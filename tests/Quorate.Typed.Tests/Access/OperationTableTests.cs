@@ -14,6 +14,7 @@ public class OperationTableTests
         [typeof(CountdownOperation)] = [Countdown],
         [typeof(RecordOperation)] = [Topic, Log],
         [typeof(QueueOperation)] = [WorkQueue, PrimitiveKind.Queue],
+        [typeof(SessionOperation)] = [PrimitiveKind.Sessions],
         [typeof(ListOperation)] = [PrimitiveKind.List],
         [typeof(InventoryOperation)] = [Inventory],
         [typeof(BarrierOperation)] = [PrimitiveKind.Barrier],

@@ -35,6 +35,7 @@ internal sealed class DataApi
                 answers.Wrap(primitives.HandleOneAsync)) { DisplayPathOverride = "/api/primitives/KIND/NAME" },
             new("/api/locks/" + HttpRoute.CatchAll, locks.HandleAsync) { DisplayPathOverride = "/api/locks/NAME" },
             new("/api/groups", answers.Wrap(context => ListGroupsAsync(context, member))),
+            .. new SessionApi(member, answers).Routes,
             new(OpenApi.Path, OpenApi.HandleAsync),
         ];
     }
