@@ -56,6 +56,7 @@ internal static class HolderCommand
             isFound = true;
             string state = request is { Token: { } token, Since: { } since } ? DescribeGrant(token, since) : "waiting";
             string owner = request.SessionId is { } session ? "session " + InventoryJson.SessionOf(session) : "lease";
+            if (request.Partition != 0) owner += FormattableString.Invariant($" in partition {request.Partition}");
             if (isJson) DataOutput.WriteLine(json => InventoryJson.Write(json, request));
             else Console.WriteLine($"{DataOutput.Sanitize(request.Name)}, {state}, {owner}{(request.IsShared ? ", shared" : "")}");
         }

@@ -25,14 +25,14 @@ internal sealed class LockRequestPages(ConnectedGroup group, QuoratePrimitiveKin
             var call = rows.Client.Calls.Begin(rows);
             call.Arguments.Int64(from);
             await call.Start((DataOperation)WaitQueueOperation.Requests, "list_requests", cancellationToken).ConfigureAwait(false);
-            var page = Decode(call.Bytes.Written, out from) ?? throw rows.Unreadable();
+            var page = Decode(call.Bytes.Written, call.Session!.Partition, out from) ?? throw rows.Unreadable();
             call.Recycle();
             foreach (var request in page) yield return request;
         }
         while (from != 0);
     }
 
-    private static List<(long, LockRequestInfo)>? Decode(ReadOnlySpan<byte> answer, out long next)
+    private static List<(long, LockRequestInfo)>? Decode(ReadOnlySpan<byte> answer, int partition, out long next)
     {
         var r = new ByteReader(answer);
         var page = new List<(long, LockRequestInfo)>();
@@ -44,7 +44,7 @@ internal sealed class LockRequestPages(ConnectedGroup group, QuoratePrimitiveKin
             page.Add((position, new LockRequestInfo(Encoding.UTF8.GetString(entry.Description))
             {
                 Token = entry.Token == 0 ? null : entry.Token, SessionId = session == 0 ? null : session, IsShared = entry.Shared,
-                Since = entry.Token == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(entry.SinceMillis),
+                Since = entry.Token == 0 ? null : DateTimeOffset.FromUnixTimeMilliseconds(entry.SinceMillis), Partition = partition,
             }));
         }
         next = r.Int64();

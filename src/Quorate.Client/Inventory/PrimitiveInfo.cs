@@ -93,6 +93,9 @@ public sealed record LockRequestInfo(string Name)
     /// <summary>Gets the id of the requester's session, or <see langword="null"/> if the lock is held by an HTTP lease.</summary>
     public long? SessionId { get; init; }
 
+    /// <summary>Gets the partition in which <see cref="SessionId"/> is unique. It is 0 for the default group.</summary>
+    public int Partition { get; init; }
+
     /// <summary>Gets whether this is a request for the read lock of a reader-writer lock.</summary>
     public bool IsShared { get; init; }
 }

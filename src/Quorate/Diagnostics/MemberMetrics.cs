@@ -58,6 +58,8 @@ internal sealed record MemberMetrics : LoopMetrics
     /// <summary>The partitions that have a replica at this member; updated once per second.</summary>
     public IReadOnlyList<PartitionMetrics> Partitions { get; init; } = [];
 
+    public IReadOnlyList<LockMetrics> Locks { get; init; } = [];
+
     /// <summary>Gets all groups, including the default group; updated once per second.</summary>
     public IReadOnlyList<GroupUsage> Groups { get; init; } = [];
     public SnapshotMetrics Snapshots { get; init; }

@@ -62,6 +62,7 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
             return metrics with
             {
                 Partitions = _last.Partitions, TroubledGroups = _last.TroubledGroups, MovingPartitions = _last.MovingPartitions,
+                Locks = _last.Locks,
                 ClusterMayFail = _last.ClusterMayFail, SafeToStop = _last.SafeToStop, Groups = _last.Groups, Snapshots = _last.Snapshots,
                 Lags = _last.Lags,
             };
@@ -73,6 +74,7 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
             Groups = [GroupUsage.OfDefault(member), .. health.Groups.Select(g => GroupUsage.Of(member, g))],
             Snapshots = SnapshotMetrics.Of(member, _snapshotCounts), Lags = [.. MemberLag.Of(member, partitions)],
             Partitions = partitions, TroubledGroups = health.Groups.Count(static g => g.Trouble.Length > 0),
+            Locks = LockMetrics.Of(member),
             MovingPartitions = health.Groups.Sum(static g => g.Row.Partitions.Count(static p => p.IsMoving)),
             ClusterMayFail = health.MayFail, SafeToStop = health.IsSafeToStop,
         };

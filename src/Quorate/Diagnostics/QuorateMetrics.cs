@@ -106,6 +106,7 @@ public sealed class QuorateMetrics : IDisposable
         AddLinks(member, tag);
         var runner = MemberRunner.Of(member);
         PartitionMetrics.Family.AddTo(_meter, tag, () => member.Metrics.Partitions);
+        LockMetrics.Family.AddTo(_meter, tag, () => member.Metrics.Locks);
         GroupUsage.Family.AddTo(_meter, tag, () => member.Metrics.Groups);
         MemberLag.Family.AddTo(_meter, tag, () => member.Metrics.Lags);
         DiskUsage.Family.AddTo(_meter, tag, () => [member.DiskUsage]);
@@ -148,6 +149,7 @@ public sealed class QuorateMetrics : IDisposable
         metrics.Links.AddTo(text, id);
         var runner = MemberRunner.Of(member);
         PartitionMetrics.Family.AddTo(text, id, metrics.Partitions);
+        LockMetrics.Family.AddTo(text, id, metrics.Locks);
         GroupUsage.Family.AddTo(text, id, metrics.Groups);
         MemberLag.Family.AddTo(text, id, metrics.Lags);
         DiskUsage.Family.AddTo(text, id, [member.DiskUsage]);

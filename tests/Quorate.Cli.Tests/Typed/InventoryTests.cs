@@ -57,6 +57,28 @@ public sealed class InventoryTests(ServedMember member) : IClassFixture<ServedMe
     }
 
     [Fact]
+    public async Task Held_locks_and_waiters_are_exported_for_each_partition()
+    {
+        using var end = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        await _client.Groups.CreateAsync("g", new QuorateGroupOptions { Partitions = 1, Storage = "memory" });
+        var group = _client.GetGroup("g");
+        await using var grant = await group.GetLock("l").AcquireAsync();
+        await using var leader = await group.GetElection("e").CampaignAsync();
+        var waiting = Task.WhenAll(group.GetLock("l").AcquireAsync(end.Token), group.GetLock("l").AcquireAsync(end.Token));
+        int partition = (await group.ListLockRequestsAsync(QuoratePrimitiveKind.Lock, "l").FirstAsync()).Partition;
+        string labels = $$"""{id="1",group="g",partition="{{partition}}"}""", metrics = "";
+        while (!metrics.Contains($"quorate_lock_waiters{labels} 2\n", StringComparison.Ordinal))
+        {
+            await Task.Delay(100, end.Token);
+            metrics = await _http.GetStringAsync($"http://{member.Http}/metrics", end.Token);
+        }
+        Assert.Contains($"quorate_locks_held{labels} 1\n", metrics, StringComparison.Ordinal);
+        Assert.Contains("""quorate_locks_held{id="1",group="default",partition="0"}""", metrics, StringComparison.Ordinal);
+        await end.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => waiting);
+    }
+
+    [Fact]
     public async Task Dead_letters_are_counted_listed_retried_and_removed()
     {
         var dead = _client.GetWorkQueue<int>("q").DeadLetters;

@@ -27,6 +27,7 @@ internal static class InventoryJson
         if (request.Since is { } since) json.WriteString("since", TimeOf(since));
         if (request.SessionId is { } session) json.WriteString("session", SessionOf(session));
         else json.WriteBoolean("lease", true);
+        json.WriteNumber("partition", request.Partition);
         if (request.IsShared) json.WriteBoolean("shared", true);
     }
 
