@@ -1,6 +1,5 @@
 using System.Text;
 using Quorate.Primitives.Inventory;
-using Quorate.Primitives.Locks;
 using Quorate.Wire;
 using static Quorate.Primitives.Tests.RowStores.SpreadTransactionTests;
 
@@ -9,9 +8,6 @@ namespace Quorate.Primitives.Tests.RowStores;
 /// <summary>Tests the tracked sizes of primitives, and their listing.</summary>
 public sealed class InventoryTests
 {
-    /// <summary>Compares the tracked sizes and lock counts with a scan. <see cref="Partition.Restore"/> does so for every test.</summary>
-    internal static void AssertSizes(PartitionStateMachine machine) => AssertSizes(machine.Store.RowsOf(PrimitiveKind.Map, "m"u8).Applied);
-
     [Theory, InlineData(1), InlineData(2)]
     public void Sizes_equal_a_scan_after_random_operations_expiry_transactions_and_restores(int seed)
     {
@@ -23,7 +19,7 @@ public sealed class InventoryTests
             partition.Settle();
             var id = new TransactionId(session, 1);
             Prepare(partition, session, id, [.. Enumerable.Range(0, 20).Select(i => Set($"t{session}-{i}", i, lifeMillis: i * 1_000))]);
-            AssertSizes(partition.Leader);
+            Partition.AssertSizes(partition.Leader);
             Finish(partition, session, id, happens: session % 3 != 0);
             if (session > 6) partition.End(session - 6);
             partition.ClockMillis += 2_000;
@@ -53,10 +49,10 @@ public sealed class InventoryTests
 
         foreach (string key in keys[100..]) table.Remove(table.Find(Key("10000-large", key)));
         while (table.Compact() || table.Shrink()) { }
-        AssertSizes(table);
+        Partition.AssertSizes(table);
         foreach (string key in keys[1..100]) table.Remove(table.Find(Key("10000-large", key)));
         Assert.Equal(0, table.Sizes.Records);
-        AssertSizes(table);
+        Partition.AssertSizes(table);
     }
 
     [Theory]
@@ -112,23 +108,6 @@ public sealed class InventoryTests
         for (int left = r.Int32(); left > 0; left--, r.Bytes(16)) names.Add(Encoding.UTF8.GetString(r.Sized()[1..]));
         next = r.Sized().ToArray();
         return names;
-    }
-
-    private static void AssertSizes(RowTable table)
-    {
-        var scanned = new Dictionary<string, PrimitiveSize>();
-        long held = 0, waiters = 0;
-        for (int row = 1; row < table.Limit; row++)
-        {
-            if (!table.IsInUse(row) || !RowKeys.TrySplit(table.Key(row), out var kind, out var name, out var key)) continue;
-            string scope = Encoding.Latin1.GetString(table.Key(row)[..(name.Length + 2)]);
-            var size = scanned.GetValueOrDefault(scope);
-            scanned[scope] = new(size.Rows + 1, size.Bytes + table.Key(row).Length + table.Value(row).Length);
-            var head = kind <= PrimitiveKind.Semaphore && key.IsEmpty ? WaitQueueHead.Read(table.Value(row)) : default;
-            (held, waiters) = (held + (head.Holders > 0 ? 1 : 0), waiters + head.Waiting);
-        }
-        foreach (var (scope, size) in scanned) Assert.Equal(size, table.Sizes!.Of(Encoding.Latin1.GetBytes(scope)));
-        Assert.Equal((held, waiters), (table.Sizes!.LocksHeld, table.Sizes.LockWaiters));
     }
 
     private static void SendRandom(Partition partition, long session, Random chance)

@@ -1,3 +1,6 @@
+using System.Text;
+using Quorate.Primitives.Inventory;
+using Quorate.Primitives.Locks;
 using Quorate.Wire;
 
 namespace Quorate.Primitives.Tests.RowStores;
@@ -166,9 +169,29 @@ internal sealed class Partition : IApplySink
         Assert.True(restored.EndRestore());
         Assert.Equal(digest, restored.Digest);
         Assert.Equal(rows, restored.RowCount);
-        InventoryTests.AssertSizes(Leader);
-        InventoryTests.AssertSizes(restored);
+        AssertSizes(Leader);
+        AssertSizes(restored);
         if (applyBetween == 0) Follower = restored;
+    }
+
+    /// <summary>Compares the tracked sizes and lock counts with a scan. <see cref="Restore"/> does so for every test.</summary>
+    public static void AssertSizes(PartitionStateMachine machine) => AssertSizes(machine.Store.RowsOf(PrimitiveKind.Map, "m"u8).Applied);
+
+    public static void AssertSizes(RowTable table)
+    {
+        var scanned = new Dictionary<string, PrimitiveSize>();
+        long held = 0, waiters = 0;
+        for (int row = 1; row < table.Limit; row++)
+        {
+            if (!table.IsInUse(row) || !RowKeys.TrySplit(table.Key(row), out var kind, out var name, out var key)) continue;
+            string scope = Encoding.Latin1.GetString(table.Key(row)[..(name.Length + 2)]);
+            var size = scanned.GetValueOrDefault(scope);
+            scanned[scope] = new(size.Rows + 1, size.Bytes + table.Key(row).Length + table.Value(row).Length);
+            var head = kind <= PrimitiveKind.Semaphore && key.IsEmpty ? WaitQueueHead.Read(table.Value(row)) : default;
+            (held, waiters) = (held + (head.Holders > 0 ? 1 : 0), waiters + head.Waiting);
+        }
+        foreach (var (scope, size) in scanned) Assert.Equal(size, table.Sizes!.Of(Encoding.Latin1.GetBytes(scope)));
+        Assert.Equal((held, waiters), (table.Sizes!.LocksHeld, table.Sizes.LockWaiters));
     }
 
     public byte[] Ask(PrimitiveKind kind, string name, byte operation, Action<ByteWriter>? arguments = null)
@@ -214,7 +237,7 @@ internal sealed class Partition : IApplySink
             _last = change.Version;
 
             // A name may be any bytes, and two of them must not look alike here
-            string key = $"{change.Kind} {System.Text.Encoding.Latin1.GetString(change.Name)} {Convert.ToHexString(change.Key)}";
+            string key = $"{change.Kind} {Encoding.Latin1.GetString(change.Name)} {Convert.ToHexString(change.Key)}";
             if (change.Exists) rows[key] = Convert.ToHexString(change.Value);
             else Assert.True(rows.Remove(key), "what was not there does not go");
         }
