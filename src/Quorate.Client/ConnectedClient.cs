@@ -35,6 +35,9 @@ internal sealed partial class ConnectedClient : QuorateClient
 
     public ClusterIdentity Identity { get; } = new();
 
+    /// <summary>Gets the options, with the connection string applied.</summary>
+    public QuorateClientOptions Options => _options;
+
     public TimeSpan SessionTimeout => _options.SessionTimeout;
 
     public TimeSpan? OperationTimeout => _options.OperationTimeout;

@@ -70,11 +70,21 @@ internal sealed class BlockingMap
     /// <summary>Writes the key and value of a call from <see cref="Begin"/>. A time to live of 0 means forever.</summary>
     public Task<bool> SetAsync(
         DataCall call, int keyLength, long ttlMillis, DataCondition condition, CancellationToken cancellationToken) =>
-        ChangeAsync(call, new DataChange
-        {
-            Action = DataAction.Set, Condition = condition, Version = _keys.Family.Code, Key = call.Bytes.Written[..keyLength],
-            Value = call.Bytes.Written[keyLength..], TtlMillis = ttlMillis,
-        }, "set", cancellationToken);
+        ChangeAsync(call, SetOf(call, keyLength, ttlMillis) with { Condition = condition }, "set", cancellationToken);
+
+    /// <summary>Writes like <see cref="SetAsync"/>, and evicts other entries to keep the map within a size limit.</summary>
+    /// <returns><see langword="false"/> if more entries must be evicted first. The caller then repeats the write.</returns>
+    /// <exception cref="QuorateUnavailableException">The attempts since <paramref name="beganAt"/> have used up the timeout.</exception>
+    public async Task<bool> TrySetBoundedAsync(
+        DataCall call, int keyLength, long ttlMillis, long limit, long beganAt, CancellationToken cancellationToken)
+    {
+        call.Change(SetOf(call, keyLength, ttlMillis));
+        call.Arguments.Int64(limit);
+        bool isDone = await _rows.RunAsync(call, DataOperation.SetBounded, "set", cancellationToken).ConfigureAwait(false);
+        call.Recycle();
+        return isDone || ClientClock.Micros() - beganAt < _rows.Timeout!.Value.TotalMicroseconds ? isDone
+            : throw new QuorateUnavailableException($"Cannot write to {_rows}: it is still above its size limit. Retry to evict more.");
+    }
 
     /// <summary>Restarts the time to live of this version. An entry that another writer has replaced keeps its own.</summary>
     public Task<bool> ExpireAfterAsync(string key, long version, long ttlMillis, CancellationToken cancellationToken)
@@ -94,6 +104,12 @@ internal sealed class BlockingMap
     }
 
     public override string ToString() => _rows.ToString();
+
+    private DataChange SetOf(DataCall call, int keyLength, long ttlMillis) => new()
+    {
+        Action = DataAction.Set, Version = _keys.Family.Code, Key = call.Bytes.Written[..keyLength],
+        Value = call.Bytes.Written[keyLength..], TtlMillis = ttlMillis,
+    };
 
     private Task<bool> ChangeAsync(DataCall call, in DataChange change, string verb, CancellationToken cancellationToken)
     {

@@ -89,7 +89,8 @@ internal sealed class DataCall : IValueTaskSource<bool>, IThreadPoolWorkItem
     public ValueTask<bool> Start(DataOperation operation, string verb, CancellationToken cancellationToken)
     {
         cancellationToken.ThrowIfCancellationRequested();
-        RequestSize.Check(Arguments.Length, _rows.Kind == PrimitiveKind.Transaction ? "The transaction has" : "The key and value have");
+        int bytes = Arguments.Length - ((ExportOperation)operation == ExportOperation.Load ? ExportEntry.SpareBytes : 0);
+        RequestSize.Check(bytes, _rows.Kind == PrimitiveKind.Transaction ? "The transaction has" : "The key and value have");
         if (_rows.FailsFast) _client.ClientOf(KeySlot).Guard.ThrowIfDown(_rows, Timeout!.Value);
         _measurement = Telemetry.HasListeners ? Telemetry.Begin(_rows.OperationName(verb), _rows.Name, _client) : null;
         bool isRead = _isReading = IsRead(operation), isWaitedFor = _isWaitedFor = Blocking.IsActive;

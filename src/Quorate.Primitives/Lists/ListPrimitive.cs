@@ -56,6 +56,12 @@ internal sealed class ListPrimitive : IPrimitive
         }
     }
 
+    public static void Append(ReadOnlySpan<byte> value, Rows rows)
+    {
+        var list = new ListTree(ListHead.Of(rows), rows);
+        Insert(list, list.Head.Count, value, rows);
+    }
+
     private static AnswerCode Insert(ListTree list, long index, ReadOnlySpan<byte> value, Rows rows)
     {
         if (index < 0 || index > list.Head.Count) return AnswerCode.No;

@@ -54,7 +54,8 @@ internal sealed class KeyFamilies(Rows own)
     /// <summary>Selects the records of all primitives of the asker's kind. Maps and counter maps have separate names.</summary>
     private void BeginRecords(Rows asker) => own.BeginInternal(asker, RowKeys.FamiliesOf(asker.Kind));
 
-    private KeyFamily RecordOf(Rows map)
+    /// <summary>Gets the recorded family, which has no meaning if the map is empty.</summary>
+    public KeyFamily RecordOf(Rows map)
     {
         BeginRecords(map);
         return own.TryGet(map.Name, out var record) ? KeyFamily.From(BinaryPrimitives.ReadInt64LittleEndian(record.Value)) : default;

@@ -24,6 +24,8 @@ internal sealed partial class KeyedData : IPrimitive
         return (DataOperation)operation switch
         {
             DataOperation.Change => Change(ref arguments, rows, answer),
+            DataOperation.SetBounded when rows.Level >= RulesLevel.V7 && rows.Kind == PrimitiveKind.Map =>
+                SetBounded(ref arguments, rows, answer),
             DataOperation.Mark => answer.Refuse("there is no grant to mark"),
             _ => answer.Refuse("data has no such command"),
         };
@@ -60,6 +62,20 @@ internal sealed partial class KeyedData : IPrimitive
             if (ApplyChange(change, rows, out long number) is { } refusal) return answer.Refuse(refusal);
             answer.Int64(number);
         }
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode SetBounded(ref ByteReader r, Rows rows, ByteWriter answer)
+    {
+        int count = r.Int32();
+        var change = DataChange.Read(ref r);
+        long limit = r.Int64(), size = BoundedMaps.SizeOf(rows, change.Key, change.Value);
+        if (count != 1 || change is not { Action: DataAction.Set, Condition: DataCondition.Always } || limit < 0)
+            return answer.Refuse("A write with a size limit sets one entry without a condition, and its limit is not negative.");
+        if (size > limit) return answer.Refuse($"The entry counts as {size} bytes, but the size limit allows {limit} in its partition.");
+        if ((Validate(change) ?? AdmitKey(change, rows)) is { } refusal) return answer.Refuse(refusal);
+        if (!rows.BoundedMaps.TryMakeSpace(rows, change.Key, change.Value, limit)) return AnswerCode.No;
+        Put(change, change.Value, rows);
         return AnswerCode.Done;
     }
 

@@ -28,6 +28,13 @@ internal static class QueueItems
         head.FirstReady = head.Ready++ == 0 ? id : Math.Min(head.FirstReady, id);
     }
 
+    public static void Delay(QueuePart part, long id, long delayMillis, Rows rows)
+    {
+        Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
+        QueueKeys.Write(key, QueueRow.Delayed, part, id);
+        rows.Put(key, default, tellsEnd: true, lifeMillis: delayMillis);
+    }
+
     public static void SetError(long id, ReadOnlySpan<byte> error, Rows rows)
     {
         Span<byte> key = stackalloc byte[QueueKeys.ValueBytes];

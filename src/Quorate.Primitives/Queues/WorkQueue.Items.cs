@@ -42,11 +42,9 @@ internal sealed partial class WorkQueue
     /// <summary>Makes an item available to consumers, now or after a delay.</summary>
     private void MakeAvailable(ref QueueHead head, QueuePart part, long id, long delayMillis, Rows rows)
     {
-        Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];
         if (delayMillis > 0)
         {
-            QueueKeys.Write(key, QueueRow.Delayed, part, id);
-            rows.Put(key, default, tellsEnd: true, lifeMillis: delayMillis);
+            Delay(part, id, delayMillis, rows);
             return;
         }
         MarkReady(ref head, part, id, rows);

@@ -44,6 +44,7 @@ internal static class PrimitiveKinds
         };
         all.Add(PrimitiveKind.Transaction, new Transaction(all));
         all.Add(PrimitiveKind.Own, new CustomPrimitives(own ?? new Dictionary<string, CustomFunction>()));
+        foreach (var kind in ExportEntry.Kinds) all[kind] = new Export.ExportablePrimitive(all[kind]);
         return all;
     }
 }

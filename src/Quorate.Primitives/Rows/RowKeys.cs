@@ -38,7 +38,10 @@ internal static class RowKeys
     /// <summary>Gets the prefix of the rows that order contending transactions.</summary>
     public static ReadOnlySpan<byte> Reservations => [Internal, Reservation];
 
-    private const byte CounterMapFamily = 21;
+    private const byte CounterMapFamily = 21, BoundedMap = 48;
+
+    /// <summary>Gets the prefix of the eviction records of maps with a size limit.</summary>
+    public static ReadOnlySpan<byte> BoundedMaps => [Internal, BoundedMap];
 
     /// <summary>Gets the prefix of the rows that record the key families of maps, or of counter maps.</summary>
     public static ReadOnlySpan<byte> FamiliesOf(PrimitiveKind kind) =>

@@ -17,6 +17,7 @@ internal sealed class Rows
     private readonly KeyFamilies? _families;
     private readonly ByteWriter _key = new(256), _own = new(256);
     private IdFloor? _idFloor;
+    private BoundedMaps? _boundedMaps;
     private int _scope, _remainingBytes, _finishBytes;
     private long _remainingBudget, _runningMillis, _locksPassed, _locksPassedLast;
     private bool _reads, _isBudgeted, _finishes;
@@ -31,6 +32,8 @@ internal sealed class Rows
 
     /// <summary>Gets the floor of the partition's id generators.</summary>
     internal IdFloor IdFloor => _idFloor ??= new IdFloor(_applied);
+
+    internal BoundedMaps BoundedMaps => _boundedMaps ??= new(new Rows(_applied, _pending, StoreLimits));
 
     /// <summary>Gets the queue of contending transactions, or null for the store's internal rows.</summary>
     internal Reservations? Reservations { get; init; }
@@ -147,6 +150,25 @@ internal sealed class Rows
         SpendChange(key, value);
         _pending.Put(Changed(key), value, owner, tellsEnd ? RowFlags.NotifiesOnEnd : RowFlags.None, ExpiryOf(lifeMillis), Version);
     }
+
+    /// <summary>Writes a row without an owner, of whose time to live only a part remains.</summary>
+    public void PutAged(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long ttlMillis, long remainingMillis)
+    {
+        SpendChange(key, value);
+        var expiry = ttlMillis == 0 ? default : new RowExpiry(_runningMillis + Math.Clamp(remainingMillis, 1, ttlMillis), ttlMillis);
+        _pending.Put(Changed(key), value, 0, RowFlags.None, expiry, Version);
+    }
+
+    /// <summary>Gets what remains of a row's time to live by the logged running time, which lags. It is 0 if the row has none.</summary>
+    public long RemainingMillisOf(in Row row)
+    {
+        if (row.TtlMillis == 0) return 0;
+        long logged = _applied.Find(RowKeys.RunningTime) is not 0 and var time ? new ByteReader(_applied.Value(time)).Int64() : 0;
+        return Math.Clamp(row.ExpiresAt - logged, 1, row.TtlMillis);
+    }
+
+    /// <summary>Gets whether a read has used less than half of its budget.</summary>
+    public bool HasReadBudget => _remainingBudget > StoreLimits.RowBudget / 2;
 
     /// <summary>Restarts a row's time to live, or removes it with 0. Does nothing if the row does not exist.</summary>
     public void SetTtl(ReadOnlySpan<byte> key, long lifeMillis)
@@ -339,7 +361,7 @@ internal sealed class Rows
         return new Row
         {
             Key = table.Key(found)[_scope..], Value = table.Value(found), Version = row.Version, Created = row.Created, Owner = row.Owner,
-            TtlMillis = row.Ttl,
+            TtlMillis = row.Ttl, ExpiresAt = row.ExpiresAt,
         };
     }
 

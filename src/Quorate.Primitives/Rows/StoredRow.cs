@@ -94,6 +94,9 @@ internal readonly ref struct Row
 
     /// <summary>Gets the time to live since the last write or renewal, or 0 for none.</summary>
     public long TtlMillis { get; init; }
+
+    /// <summary>Gets the running time at which the row expires, or 0 if it does not.</summary>
+    public long ExpiresAt { get; init; }
 }
 
 /// <summary>The running time at which a row expires, and the time to live that was set.</summary>

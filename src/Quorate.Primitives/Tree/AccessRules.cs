@@ -109,7 +109,7 @@ internal static class AccessRules
     /// Checks whether any client can have the identity that an entry names. SASL and X.509 identities do not exist here, and ZooKeeper
     /// without a provider for them also rejects them.
     /// </summary>
-    private static bool IsSatisfiable(ReadOnlySpan<byte> scheme, ReadOnlySpan<byte> id, IdentitySource source)
+    public static bool IsSatisfiable(ReadOnlySpan<byte> scheme, ReadOnlySpan<byte> id, IdentitySource source)
     {
         if (scheme.SequenceEqual("world"u8)) return id.SequenceEqual("anyone"u8);
         if (scheme.SequenceEqual("digest"u8)) return IsDigest(id);

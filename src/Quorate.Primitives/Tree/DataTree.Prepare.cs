@@ -303,9 +303,7 @@ internal sealed partial class DataTree
         var facts = new PendingNodeState { Exists = true, Access = row.Access, Mtime = row.Ctime, DataLength = row.StoredLength };
         if (row.Side == 0) return facts;
         ref var side = ref _sides[row.Side];
-        facts.Version = side.Version;
-        facts.Cversion = side.Cversion;
-        facts.Aversion = side.Aversion;
+        (facts.Version, facts.Cversion, facts.Aversion) = (side.Version, side.Cversion, side.Aversion);
         facts.Children = side.Children;
         facts.Owner = side.Owner;
         facts.Mtime = side.Mtime;

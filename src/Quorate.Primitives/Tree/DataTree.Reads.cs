@@ -34,6 +34,9 @@ internal sealed partial class DataTree
     /// <summary>Returns whether the node's data is computed for each read, and so changes without a transaction of its own.</summary>
     public bool IsComputed(int node) => _rows[node].DataSource != NodeDataSource.AsStored;
 
+    /// <summary>Gets the <see cref="NodeOwner"/>, which a Stat hides for containers and TTL nodes.</summary>
+    public long OwnerOf(int node) => FactsOf(node).Owner;
+
     public long Czxid(int node) => _rows[node].Czxid;
     public ulong PathHashOf(int node) => _rows[node].PathHash;
 

@@ -18,11 +18,20 @@ internal static class KeyPlacement
         return CheckKeys(share, request);
     }
 
+    /// <summary>Replaces the limit with which an encoded <see cref="DataOperation.SetBounded"/> ends by this partition's share.</summary>
+    public static void DivideSizeLimit(KeyShare share, in PrimitiveRequest command, ByteWriter request)
+    {
+        if (!share.IsByKey || command is not { Kind: PrimitiveKind.Map, Operation: (byte)DataOperation.SetBounded }) return;
+        if (command.Arguments.Length < sizeof(long)) return;
+        request.PatchInt64(request.Length - sizeof(long), new ByteReader(command.Arguments[^sizeof(long)..]).Int64() / share.Partitions);
+    }
+
     private static Refusal? CheckKeys(KeyShare share, in ClientRequest request)
     {
         if (!KeySlots.IsKeyed(request.Kind) || request.Operation is not { } operation) return null;
         bool isMultimap = request.Kind == PrimitiveKind.Multimap;
         var r = new ByteReader(request.Arguments);
+        if (operation is { Path: RequestPath.Command, Code: (byte)ExportOperation.Load }) return CheckLoaded(share, r, isMultimap);
         if (operation.Has(OperationTraits.Fenced)) FenceMark.Read(ref r);
         if (!operation.Has(OperationTraits.HasChanges))
         {
@@ -35,6 +44,17 @@ internal static class KeyPlacement
             var change = DataChange.Read(ref r);
             if (r.Failed) break;
             if (change.Action == DataAction.RemoveRange) continue;
+            if ((isMultimap ? CheckPair(share, change) : CheckKey(share, change.Key)) is { } refusal) return refusal;
+        }
+        return null;
+    }
+
+    private static Refusal? CheckLoaded(KeyShare share, ByteReader r, bool isMultimap)
+    {
+        r.Int64();
+        for (int left = r.Int32(); left > 0 && ExportEntry.Read(ref r) is var entry && r.Ok; left--)
+        {
+            var change = new DataChange { Action = DataAction.Set, Key = entry.Key, Version = entry.KeyLength };
             if ((isMultimap ? CheckPair(share, change) : CheckKey(share, change.Key)) is { } refusal) return refusal;
         }
         return null;

@@ -81,6 +81,7 @@ internal sealed class ConnectionCommands(TypedConnection client)
         if (releases || client.Access.WritesUnreadNames) TrackIfWriteOnly(number, asked);
         if (command.Level >= RulesLevel.V1 && client.Access.HoldsAsReader(asked))
             request.Array[request.Length - command.Arguments.Length - 1] |= TransactionLog.ByReader;
+        KeyPlacement.DivideSizeLimit(client.Frontend.Cluster.Keys, command, request);
         _responses.Add(number, cost);
         client.CountBytes(request.Length);
         if (_batch is null && client.Frontend.Cluster.Keys.IsByKey && client.Carrier is { } carrier) _batch = new(client, carrier);

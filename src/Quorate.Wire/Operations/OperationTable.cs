@@ -53,6 +53,8 @@ internal static class OperationTable
             Of(() => Data(InTransaction), PrimitiveKind.Map, PrimitiveKind.Variable, PrimitiveKind.Counter, PrimitiveKind.IdGenerator,
                 PrimitiveKind.Set, PrimitiveKind.Multimap, PrimitiveKind.Tree, PrimitiveKind.CounterMap);
             Of(() => Ask((byte)DataOperation.Family, "family", Permission.ReadOrWrite, Fenced), PrimitiveKind.Map);
+            Of(() => Command((byte)DataOperation.SetBounded, "setbounded", Permission.Write, CapacityNeed.Data, Fenced | HasChanges),
+                PrimitiveKind.Map);
             Of(Countdowns, PrimitiveKind.Countdown);
             Of(Records, PrimitiveKind.Topic, PrimitiveKind.Log);
             Of(() => Queues(InTransaction), PrimitiveKind.WorkQueue);
@@ -61,6 +63,7 @@ internal static class OperationTable
             Of(WorkItems, PrimitiveKind.WorkQueue);
             Of(Lists, PrimitiveKind.List);
             Of(() => Ask((byte)InventoryOperation.List, "list", Permission.None), PrimitiveKind.Inventory); // it omits unreadable names
+            Of(Exports, ExportEntry.Kinds);
             Of(Barriers, PrimitiveKind.Barrier);
             Of(Transactions, PrimitiveKind.Transaction);
             Of(Custom, PrimitiveKind.Own);
@@ -170,6 +173,14 @@ internal static class OperationTable
             Command((byte)ListOperation.Clear, "clear", Permission.Write, CapacityNeed.None, Fenced);
             Ask((byte)ListOperation.Count, "count", Permission.Read, Fenced);
             Ask((byte)ListOperation.Read, "read", Permission.Read, Fenced);
+        }
+
+        /// <summary>Loading the rows of a custom primitive bypasses its function, which a writer cannot do otherwise.</summary>
+        private void Exports()
+        {
+            var permission = _kind == PrimitiveKind.Own ? Permission.Manage : Permission.Write;
+            Command((byte)ExportOperation.Load, "load", permission, CapacityNeed.Data);
+            Ask((byte)ExportOperation.Export, "export", Permission.Read);
         }
 
         private void Barriers()

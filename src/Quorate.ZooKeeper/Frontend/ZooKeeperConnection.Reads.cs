@@ -149,6 +149,7 @@ internal sealed partial class ZooKeeperConnection
         }
         int frame = BeginReply(xid);
         WriteNode(op, node, identities);
+        if (op == OpCode.GetAcl && r.Rest.SequenceEqual(OpCode.OwnerRequest)) Out.JuteLong(tree.OwnerOf(node));
         EndReply(frame);
     }
 
@@ -189,10 +190,9 @@ internal sealed partial class ZooKeeperConnection
     private void WriteChildren(int node)
     {
         var w = Out;
-        var tree = _frontend.Tree;
-        var children = tree.SortedChildren(node);
+        var children = _frontend.Tree.SortedChildren(node);
         w.JuteInt(children.Length);
-        foreach (int child in children) w.JuteBuffer(tree.Name(child));
+        foreach (int child in children) w.JuteBuffer(_frontend.Tree.Name(child));
     }
 
     /// <summary>Writes an access list. Digests are masked unless the client has the Admin permission (zookeeper.md §2.5).</summary>

@@ -36,6 +36,9 @@ internal static class OpCode
     public const int CloseSession = -11;
     public const int Error = -1;
 
+    /// <summary>Gets the bytes after a getACL request that append the node's owner to the reply (docs/divergences.md).</summary>
+    public static ReadOnlySpan<byte> OwnerRequest => "quorate:owner"u8;
+
     /// <summary>The four letters that `cons` shows as a connection's last operation.</summary>
     public static string ShortName(int op) => op switch
     {

@@ -17,6 +17,7 @@ public class OperationTableTests
         [typeof(SessionOperation)] = [PrimitiveKind.Sessions],
         [typeof(ListOperation)] = [PrimitiveKind.List],
         [typeof(InventoryOperation)] = [Inventory],
+        [typeof(ExportOperation)] = [.. ExportEntry.Kinds],
         [typeof(BarrierOperation)] = [PrimitiveKind.Barrier],
         [typeof(TransactionOperation)] = [Transaction],
         [typeof(CustomOperation)] = [Own],
