@@ -5,7 +5,7 @@ using Quorate.Client;
 namespace Quorate.AspNetCore;
 
 /// <summary>Implements .NET's distributed cache interfaces over a map whose entries have a time to live.</summary>
-internal sealed class QuorateCache(BlockingMap map)
+internal sealed class QuorateCache(BlockingMap map, long? sizeLimit)
 #if NET9_0_OR_GREATER
     : IBufferDistributedCache
 #else
@@ -89,11 +89,15 @@ internal sealed class QuorateCache(BlockingMap map)
     {
         ArgumentNullException.ThrowIfNull(options);
         var expiry = CacheExpiration.Of(options, DateTimeOffset.UtcNow, out long left);
-        var call = map.Begin(key, out int keyLength);
-        expiry.Write(call.Bytes);
-        foreach (var part in value) call.Bytes.Bytes(part.Span);
         long askedAt = ClientClock.Micros();
-        await map.SetAsync(call, keyLength, left, condition: default, cancellationToken).ConfigureAwait(false);
+        for (bool isStored = false; !isStored;)
+        {
+            var call = map.Begin(key, out int keyLength);
+            expiry.Write(call.Bytes);
+            foreach (var part in value) call.Bytes.Bytes(part.Span);
+            isStored = await (sizeLimit is { } limit ? map.TrySetBoundedAsync(call, keyLength, left, limit, askedAt, cancellationToken)
+                : map.SetAsync(call, keyLength, left, condition: default, cancellationToken)).ConfigureAwait(false);
+        }
         if (expiry.SlidingMillis > 0) _renewals.Add(key, askedAt);
         return true;
     }

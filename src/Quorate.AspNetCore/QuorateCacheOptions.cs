@@ -16,4 +16,12 @@ public sealed class QuorateCacheOptions
     /// Once the cluster has been unavailable for this long, further calls fail immediately until the cluster is available again.
     /// </remarks>
     public TimeSpan Timeout { get; set; } = BlockingMap.DefaultTimeout;
+
+    /// <summary>Gets or sets the maximum size of all entries in bytes. The default is <see langword="null"/>, for no limit.</summary>
+    /// <remarks>
+    /// A write evicts older entries until its own fits. An entry counts as its key, its value, the map's name and at most 145 more bytes.
+    /// Writing an entry that alone exceeds the limit throws <see cref="InvalidOperationException"/>. In a group that is partitioned by key,
+    /// each partition has an equal share of the limit. Set the same limit in all instances of the application.
+    /// </remarks>
+    public long? SizeLimit { get; set; }
 }

@@ -25,7 +25,7 @@ public static class QuorateCacheServiceCollectionExtensions
     }
 
     /// <summary>
-    /// Registers an <see cref="IDistributedCache"/> with the specified map, group or timeout. You must also call <c>AddQuorateClient</c>.
+    /// Registers an <see cref="IDistributedCache"/> with the specified options. You must also call <c>AddQuorateClient</c>.
     /// </summary>
     /// <param name="services">The service collection.</param>
     /// <param name="configure">A callback that configures the cache.</param>
@@ -39,8 +39,9 @@ public static class QuorateCacheServiceCollectionExtensions
         ArgumentException.ThrowIfNullOrWhiteSpace(options.Group);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(options.Timeout, TimeSpan.Zero);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(options.Timeout, TimeSpan.FromDays(1));
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(options.SizeLimit ?? 1, "options.SizeLimit");
         return services.AddSingleton<IDistributedCache>(provider =>
-            new QuorateCache(new BlockingMap(provider.FindQuorate(), options.Group, options.Map, options.Timeout)));
+            new QuorateCache(new BlockingMap(provider.FindQuorate(), options.Group, options.Map, options.Timeout), options.SizeLimit));
     }
 
     internal static QuorateClient FindQuorate(this IServiceProvider provider) => provider.GetService<QuorateClient>()
