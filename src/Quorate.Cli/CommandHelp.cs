@@ -10,7 +10,8 @@ internal static class CommandHelp
     public static IReadOnlyList<(string Title, string[] Commands)> Groups { get; } =
     [
         ("Run", ["serve", "dev", "settings"]),
-        ("Data", ["list", "delete", "lock", "holder", "map", "counter", "queue", "gossip", "publish", "subscribe", "ring", "shell"]),
+        ("Data", ["list", "delete", "lock", "holder", "map", "counter", "queue", "gossip", "publish", "subscribe", "ring",
+            "export", "load", "shell"]),
         ("Operate", ["status", "members", "groups", "transfer-leadership", "user", "keys", "recover"]),
         ("Test", ["bench", "sim", "explore", "chaos", "replay"]),
     ];

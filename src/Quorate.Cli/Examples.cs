@@ -27,6 +27,9 @@ internal static class Examples
         "quorate sessions show" => ["quorate sessions show 0x100000000000005@0"],
         "quorate sessions end" => ["quorate sessions end 0x100000000000005@0"],
         "quorate break" => ["quorate break lock deploy", "quorate break election billing --token 4294967301 --yes"],
+        "quorate export" =>
+            ["quorate export prices.jsonl --map prices", "quorate export orders.jsonl --group orders", "quorate export - --path /app"],
+        "quorate load" => ["quorate load prices.jsonl --map prices-copy", "quorate load orders.jsonl --group orders2 --replace"],
         "quorate shell" =>
         [
             "quorate shell --servers 10.0.0.1:2181", "printf 'map put settings color blue\\nmap list settings\\n' | quorate shell",

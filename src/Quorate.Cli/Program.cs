@@ -4,6 +4,7 @@ using System.CommandLine.Invocation;
 using System.CommandLine.Parsing;
 using Quorate.Cli.Data;
 using Quorate.Cli.Dev;
+using Quorate.Cli.Export;
 using Quorate.Cli.Keys;
 using Quorate.Cli.Operate;
 using Quorate.Cli.Prompt;
@@ -38,7 +39,7 @@ internal static class Program
         var root = new Command("quorate", "Distributed coordination for .NET: embed it, run it, or point your ZooKeeper clients at it.")
         {
             new HelpOption(), version, ServeCommand.Create(), DevCommand.Create(), StatusCommand.Create(), MembersCommand.Create(),
-                GroupsCommand.Create(),
+                GroupsCommand.Create(), ExportCommand.Create(), LoadCommand.Create(),
                 PrimitiveCommands.List(), PrimitiveCommands.Delete(),
                 LockCommand.Create(), HolderCommand.Create(), MapCommand.Create(), CounterCommand.Create(), GossipCommand.Create(),
                 QueueCommand.Create(), MessageCommands.Publish(), MessageCommands.Subscribe(),

@@ -1,0 +1,74 @@
+using System.CommandLine;
+using Quorate.Cli.Data;
+using Quorate.Client;
+using Quorate.Commands;
+using Quorate.Storage.FileSystem;
+using Quorate.Wire;
+
+namespace Quorate.Cli.Export;
+
+/// <summary>Implements <c>quorate export</c> (docs/export.md).</summary>
+internal sealed class ExportCommand
+{
+    private readonly Argument<string> _file = new("FILE") { Description = "File to write, or - for standard output" };
+    private readonly Command _command = new("export", "Write a map, a group or a ZooKeeper subtree to a JSON Lines file");
+    private readonly DataSelection _source;
+    private readonly ClientCommandOptions _client;
+
+    private ExportCommand()
+    {
+        _command.Arguments.Add(_file);
+        _source = new(_command, "Map to export", "Group to export, or the group of the map", "ZooKeeper subtree to export");
+        _client = new(_command);
+        _command.SetAction(parsed => Interrupt.Run(interrupted => RunAsync(parsed, interrupted)));
+    }
+
+    public static Command Create() => new ExportCommand()._command;
+
+    private async Task<int> RunAsync(ParseResult parsed, CancellationToken interrupted)
+    {
+        if (_source.Of(parsed) is (null, null, null))
+            throw new CommandException("specify what to export: --map NAME, --group NAME or --path PATH");
+        string name = parsed.GetValue(_file)!;
+        if (name.Length == 0 || Path.GetDirectoryName(Path.GetFullPath(name)) is "/dev" or "/dev/fd")
+            throw new CommandException("FILE: must be the name of a regular file, or - for standard output");
+        try
+        {
+            using var file = name == "-" ? null : new AtomicFile(name);
+            await using var output = file?.Stream ?? Console.OpenStandardOutput();
+            return await _client.RunAsync(parsed, async client =>
+            {
+                var (entries, skipped) = await Task.Run(() => WriteAsync(parsed, (ConnectedClient)client, output)).WaitAsync(interrupted);
+                file?.Commit();
+                await (file is null ? Console.Error : Console.Out).WriteLineAsync(_client.IsJson(parsed)
+                    ? $$"""{"entries":{{entries}},"skipped":{{skipped}}}"""
+                    : $"exported {entries} {(entries == 1 ? "entry" : "entries")}{(skipped > 0 ? $", skipped {skipped}" : "")}");
+                return 0;
+            });
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            string reason = failure is DirectoryNotFoundException ? "the directory does not exist" : failure.Message;
+            throw new CommandException($"cannot write {(name == "-" ? "to standard output" : name)}: {reason}", 1);
+        }
+    }
+
+    private async Task<(long Entries, long Skipped)> WriteAsync(ParseResult parsed, ConnectedClient client, Stream output)
+    {
+        var (map, group, path) = _source.Of(parsed);
+        group ??= GroupRow.DefaultName;
+        using var file = new ExportWriter(output, Console.Error, path is null ? "group" : "path", path ?? group);
+        if (path is not null)
+        {
+            await using var session = _source.CreateSession(parsed, client);
+            await new SubtreeExport(session, file).RunAsync(path);
+        }
+        else
+        {
+            var export = new GroupExport(await GroupData.OpenAsync(client, group), file);
+            await (map is null ? export.ExportAllAsync() : export.ExportMapAsync(map));
+        }
+        file.Complete();
+        return (file.Entries, file.Skipped);
+    }
+}

@@ -1,0 +1,63 @@
+using Quorate.Client;
+using Quorate.Wire;
+
+namespace Quorate.Cli.Export;
+
+/// <summary>Sends <see cref="ExportOperation"/> requests. The client applies each of them once, even if a member fails.</summary>
+internal sealed class PartitionData : GroupData
+{
+    private readonly ConnectedGroup _group;
+    private readonly System.Collections.Concurrent.ConcurrentDictionary<PartitionClient, PartitionSession?> _sessions = [];
+
+    public PartitionData(ConnectedGroup group)
+        : base(group) => _group = group;
+
+    public override async IAsyncEnumerable<EntryPage> ReadAsync(PrimitiveHeading primitive, int pageEntries)
+    {
+        foreach (var part in await RowsOf(primitive).SplitAsync(default))
+        {
+            for (var next = ReadPageAsync(part, [], pageEntries); next is not null;)
+            {
+                var (page, cursor) = await next;
+                next = cursor.Length == 0 ? null : ReadPageAsync(part, cursor, pageEntries); // overlaps with the caller's work
+                if (page.Entries.Count > 0) yield return page;
+            }
+        }
+    }
+
+    public override async Task WriteAsync(PrimitiveHeading primitive, List<ExportEntry> entries)
+    {
+        var rows = RowsOf(primitive).ForKey(PlacedKeyOf(entries[0]));
+        var call = rows.Client.Calls.Begin(rows);
+        call.Arguments.Ensure(sizeof(long) + sizeof(int) + entries.Sum(static entry => entry.Bytes));
+        call.Arguments.Int64(primitive.Family.Code);
+        call.Arguments.Int32(entries.Count);
+        foreach (var entry in entries) entry.Write(call.Arguments);
+        await call.Start((DataOperation)ExportOperation.Load, "load", default);
+        End(rows, call);
+    }
+
+    private DataRows RowsOf(PrimitiveHeading primitive) => _group.RowsOf(primitive.Kind, primitive.Name).InThisCluster();
+
+    private async Task<(EntryPage Page, byte[] Cursor)> ReadPageAsync(DataRows rows, byte[] cursor, int max)
+    {
+        var call = rows.Client.Calls.Begin(rows);
+        call.Arguments.Sized(cursor);
+        call.Arguments.Int32(max);
+        await call.Start((DataOperation)ExportOperation.Export, "export", default);
+        var r = new ByteReader(call.Bytes.Written);
+        var page = new EntryPage(KeyFamily.From(r.Int64()), []);
+        for (int left = r.Count(ExportEntry.FixedBytes); left > 0; left--) page.Entries.Add(ExportEntry.Read(ref r));
+        byte[] next = r.Sized().ToArray();
+        End(rows, call);
+        return r.Ok ? (page, next) : throw rows.Unreadable();
+    }
+
+    /// <summary>Recycles a call. It throws if the partition has begun again without its data since an earlier call.</summary>
+    private void End(DataRows rows, DataCall call)
+    {
+        if (_sessions.GetOrAdd(rows.Client.ClientOf(rows.KeySlot), call.Session) != call.Session)
+            throw new QuorateException($"A partition of the group \"{Name}\" has lost its data, including that of {rows}.");
+        call.Recycle();
+    }
+}
