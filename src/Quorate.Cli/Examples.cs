@@ -51,6 +51,12 @@ internal static class Examples
             "quorate groups create orders", "quorate groups create orders --partitions 16 --replicas 5 --protocol zab",
             "quorate groups create cache --protocol primary-backup --replication asynchronous",
         ],
+        "quorate restore" =>
+        [
+            "quorate restore cluster.qbak --data /var/lib/quorate",
+            "quorate restore cluster.qbak --data d1 --id 1 --members 1=10.0.0.1:7101,2=10.0.0.2:7101,3=10.0.0.3:7101",
+        ],
+        "quorate backup verify" => ["quorate backup verify cluster.qbak", "quorate backup verify - --json < cluster.qbak"],
         "quorate groups promote" => ["quorate groups promote cache --partition 7 --member 2"],
         "quorate gossip" or "quorate gossip put" or "quorate gossip get" =>
         [

@@ -162,6 +162,16 @@ internal sealed class IdentityFile : IDisposable
         SaveBoth();
     }
 
+    /// <summary>
+    /// Forgets the starts and reboots after a run. It is safe only if all files are synced, and no peer or client has seen a later run
+    /// (backup-format.md §4).
+    /// </summary>
+    internal void RewindRun(ulong run, string bootId)
+    {
+        (Run, BootId, LatestStarts) = (run, bootId, []);
+        SaveBoth();
+    }
+
     /// <summary>Records that unsynced data was lost although the machine did not reboot.</summary>
     internal void CountLoss()
     {

@@ -12,7 +12,7 @@ using Quorate.Typed;
 
 namespace Quorate.Cli.Recover;
 
-/// <summary>Implements <c>quorate recover</c>, which restores a backup or recovers from the permanent loss of a quorum.</summary>
+/// <summary>Implements <c>quorate recover</c>, which recovers from the permanent loss of a quorum.</summary>
 internal static class RecoverCommand
 {
     public static Command Create()
@@ -23,16 +23,13 @@ internal static class RecoverCommand
         var empty = Flag.Switch("--begin-empty", "If no copy of a partition survives, restart that partition empty");
         var storage = Flag.Optional<string?>("--storage", "disk|mapped", "Storage level to recover, if DIR contains both");
         var damage = Flag.Switch("--accept-damage", "Continue even if the log is damaged; all entries after the damage are lost");
-        var above = Flag.Optional<long>("--above", "TOKEN",
-            "Highest fencing token, version or generated ID in use; new values in every group will be greater");
-        var high = Flag.Switch("--accept-high-token",
-            "Allow an --above value of 2^61 or more; use only if the cluster has issued such a token");
+        var (above, high) = (AboveOption(), HighTokenOption());
         var group = Flag.Optional<string?>("--group", "NAME",
             "Recover only this group's partitions that have lost their quorum; the other members keep running");
         var partition = Flag.Optional<int[]>("--partition", "N", "With --group, recover only this partition. May be repeated");
         var yes = Flag.Switch("--yes", "Do not ask for confirmation");
-        var command = new Command("recover", "Restore a backup, or recover from the permanent loss of a quorum. Creates a new cluster "
-            + "from the data of one member. Shows what it found before asking for confirmation, and keeps the old data.")
+        var command = new Command("recover", "Recover from the permanent loss of a quorum, or from a copied data directory. Creates a "
+            + "new cluster from the data of one member. Shows what it found before asking for confirmation, and keeps the old data.")
         {
             data, also, empty, storage, damage, above, high, group, partition, yes,
         };
@@ -57,6 +54,12 @@ internal static class RecoverCommand
         });
         return command;
     }
+
+    internal static Option<long> AboveOption() => Flag.Optional<long>("--above", "TOKEN",
+        "Highest fencing token, version or generated ID in use; new values in every group will be greater");
+
+    internal static Option<bool> HighTokenOption() => Flag.Switch("--accept-high-token",
+        "Allow an --above value of 2^61 or more; use only if the cluster has issued such a token");
 
     /// <summary>Keeps an estimate from using up the range of tokens, so that a later recovery can still name the real ones.</summary>
     internal static void CheckAbove(long token, bool acceptsHigh)

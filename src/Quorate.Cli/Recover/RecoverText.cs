@@ -50,12 +50,12 @@ internal static class RecoverText
             ? $"{first}\n    The others ({others}) rejoin automatically when they are started with EMPTY data directories." : first;
     }
 
-    private static string Tokens(long above) => above > 0
+    public static string Tokens(long above) => above > 0
         ? $"Fencing tokens, versions and generated ids continue above {above}, in every group."
         : """
             Fencing tokens, versions and generated ids continue far above those in this copy. If any of the following happened
                 after this copy was taken, that margin is NOT enough, and you must pass the highest value in use with --above TOKEN:
-                  * the cluster was recovered, or `recover --group` was run with --above;
+                  * the cluster was recovered or restored, or `recover --group` was run with --above;
                   * a group was deleted with --force;
                   * the same group was emptied, deleted, or recovered with --group more than 50 times (multi-paxos: 3 times);
                   * a leader changed more than 50,000 times (multi-paxos: 500 times).

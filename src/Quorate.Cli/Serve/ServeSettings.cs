@@ -1,3 +1,4 @@
+using Quorate.Backups;
 using Quorate.Commands;
 
 namespace Quorate.Cli.Serve;
@@ -33,6 +34,11 @@ internal static class ServeSettings
             reader.Apply(flags);
             // Otherwise the HTTP port would bypass the permissions of the client port.
             if (options.Users.Length > 0 && !reader.IsGiven("httpChanges")) options.HttpChanges = "operator";
+            if (RestoreDirectory.MemberIn(options.Data) is var (id, protocol))
+            {
+                if (!reader.IsGiven("id")) options.Id = id;
+                if (!reader.IsGiven("protocol")) options.Protocol = protocol;
+            }
             reader.Check();
             reader.Finish();
             return options;

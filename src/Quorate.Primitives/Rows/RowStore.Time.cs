@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using Quorate.Primitives.Transactions;
 using Quorate.Wire;
 
 namespace Quorate.Primitives;
@@ -47,23 +48,21 @@ internal sealed partial class RowStore
     {
         long written = WrittenRunning;
         Mutants.Swap(Mutant.LifeSetBackByLeader, ref written, 0);
-        if (_seen.Clock == 0) _seen = (written, BeganAt(written, clockMillis) - Math.Max(0, LastReservedAt() - written));
+        if (_seen.Clock == 0) _seen = (written, BeganAt(written, clockMillis) - Math.Max(0, Reservations.LastMadeAt(_rows) - written));
         else if (written != _seen.Running) _seen = (written, BeganAt(written, clockMillis));
         _now = (written + clockMillis - _seen.Clock, clockMillis);
         return _now.Running;
     }
 
-    /// <summary>
-    /// Gets the running time at which the newest reservation was made. An earlier leader has counted that far, so a new one continues from
-    /// there. From the written number alone, a reservation would block others for up to <see cref="WriteMillis"/> longer than promised.
-    /// </summary>
-    private long LastReservedAt()
+    /// <summary>Gets the rows, for <see cref="OfflineRows"/> to read.</summary>
+    internal RowTable Stored => _rows;
+
+    /// <summary>Lets a row's time to live begin again at a running time. No member may be running this state.</summary>
+    internal void RestartTtl(int row, long running)
     {
-        long last = 0;
-        byte[] prefix = [.. RowKeys.Reservations, Transactions.Reservations.Reservation];
-        for (var at = _rows.Seek(prefix); _rows.At(at) is not 0 and var row && _rows.Key(row).StartsWith(prefix); at = _rows.Next(at))
-            last = Math.Max(last, _rows[row].ExpiresAt - _rows[row].Ttl);
-        return last;
+        _digest -= FingerprintOf(row);
+        _rows.SetExpiry(row, new RowExpiry(running + MaxStepMillis + _rows[row].Ttl, _rows[row].Ttl));
+        _digest += FingerprintOf(row);
     }
 
     /// <summary>
@@ -171,7 +170,7 @@ internal sealed partial class RowStore
         if (!isEnabled || !RowKeys.TrySplit(_rows.Key(row), out var kind, out var name, out var key)) return;
         if (kind != PrimitiveKind.Transaction || (_rows[row].Flags & RowFlags.NotifiesOnEnd) == 0) return;
         _view.BeginCommand(context, kind, name, 0, 0);
-        Transactions.Decisions.Forget(new Row { Key = key, Created = _rows[row].Created }, _view);
+        Decisions.Forget(new Row { Key = key, Created = _rows[row].Created }, _view);
         _view.BeginCommand(context, default, default, 0, 0);
     }
 

@@ -151,4 +151,17 @@ internal sealed class Reservations(Rows own, RowLocks locks)
         _key.Int64Big(session);
         return _key.Written;
     }
+
+    /// <summary>
+    /// Gets the running time at which the newest reservation was made. An earlier leader has counted that far, so a new one continues from
+    /// there. From the written number alone, a reservation would block others for longer than promised.
+    /// </summary>
+    public static long LastMadeAt(RowTable rows)
+    {
+        long last = 0;
+        byte[] prefix = [.. RowKeys.Reservations, Reservation];
+        for (var at = rows.Seek(prefix); rows.At(at) is not 0 and var row && rows.Key(row).StartsWith(prefix); at = rows.Next(at))
+            last = Math.Max(last, rows[row].ExpiresAt - rows[row].Ttl);
+        return last;
+    }
 }

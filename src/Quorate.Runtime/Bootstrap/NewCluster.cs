@@ -33,7 +33,7 @@ internal sealed class NewCluster : IDisposable
         _disk = disk;
         _store = MemberStore.BeginSuccessor(disk, survivor.Storage, source, eventLog);
         Configuration = WithOnlyVoter(survivor.Configuration, survivor.Self, _store.Identity.Directory);
-        Recover(survivor.Root, _store, Configuration, new EpochJump(_usedEpoch, RecoveryEpochs.RootJump + (uint)RandomOffset));
+        Recover(survivor.Root, _store, Configuration, RecoveryEpochs.OfRoot(_usedEpoch, RandomOffset));
         // An empty catalog needs the new epochs too: the first group may have been created after this copy was taken.
         if (survivor.Groups is { } groups) RecoverGroups(groups);
         var formed = new BootstrapRecord(1, Configuration, survivor.Protocol);
@@ -41,19 +41,7 @@ internal sealed class NewCluster : IDisposable
         ClusterId = formed.ClusterId;
     }
 
-    /// <summary>
-    /// Gets a random addition to the jumps, so that two clusters recovered from the same state issue different versions, tokens and ids. It
-    /// is a multiple of 256, because the low byte of a ballot identifies its owner.
-    /// </summary>
-    private int RandomOffset
-    {
-        get
-        {
-            int drawn = (int)(_store.Identity.Directory % 256) * 256;
-            Mutants.Swap(Mutant.NewClustersAlike, ref drawn, 0);
-            return drawn;
-        }
-    }
+    private int RandomOffset => RecoveryEpochs.RandomOffset(_store.Identity.Directory);
 
     public ulong ClusterId { get; }
 
@@ -73,7 +61,7 @@ internal sealed class NewCluster : IDisposable
     {
         _store.Poll(now);
         if (_store.Failed is { } failed) throw failed;
-        if (!_snapshots.Poll() || !IsSaved(_store) || _store.Mapped is { } mapped && !IsSaved(mapped)) return false;
+        if (!_snapshots.Poll() || !IsSaved(_store)) return false;
         if (!_closing) _store.BeginClose();
         _closing = true;
         if (!_store.IsClosed) return false;
@@ -84,7 +72,9 @@ internal sealed class NewCluster : IDisposable
 
     public void Dispose() => _store.Dispose();
 
-    private static bool IsSaved(MemberStore store) => store.Assignments.Saved == store.Assignments.Version;
+    /// <summary>Determines whether the replica assignments of a store and of its companion are written.</summary>
+    internal static bool IsSaved(MemberStore store) =>
+        store.Assignments.Saved == store.Assignments.Version && (store.Mapped is not { } mapped || IsSaved(mapped));
 
     /// <summary>Moves a replica into the new cluster. Returns the lowest term in which votes are allowed.</summary>
     private ulong Recover(SurvivingReplica replica, MemberStore into, ClusterConfiguration configuration, EpochJump jump)
@@ -105,9 +95,7 @@ internal sealed class NewCluster : IDisposable
         var all = groups.All.ToArray(); // before the catalog changes
         uint highest = _usedEpoch;
         foreach (var p in all) highest = Math.Max(highest, p.Copy?.Sessions.Table.Epoch ?? 0);
-        // Every partition continues above the epochs of all groups: its own may have been deleted and recreated with a higher epoch.
-        uint skipped = RecoveryEpochs.GroupJump + (uint)RandomOffset;
-        var jump = new EpochJump(catalog.SkipNumbers(1_000 + RandomOffset / 256, highest, skipped), skipped);
+        var jump = catalog.SkipNumbers(highest, RandomOffset);
         foreach (var group in groups.Catalog.Groups.ToArray())
         {
             var kept = new List<(int, ClusterConfiguration, ulong)>();

@@ -14,14 +14,31 @@ internal sealed class OfflineCatalog(SessionHost root)
 
     private long _requestNumber;
 
-    /// <summary>Skips partition numbers and epochs. Returns the highest epoch that was known before, in any group.</summary>
-    public uint SkipNumbers(int leftOut, uint highestEpoch, uint epochsLeftOut) => Execute(w =>
+    /// <summary>
+    /// Skips partition numbers and epochs, and returns the jump of all partitions. Each continues above the epochs of all groups, because
+    /// its own may have been deleted and recreated with a higher epoch.
+    /// </summary>
+    public EpochJump SkipNumbers(uint highestEpoch, int randomOffset)
     {
-        w.Text("");
-        w.Int32(leftOut);
-        w.UInt32(highestEpoch);
-        w.UInt32(epochsLeftOut);
-    }).UInt32();
+        uint skipped = RecoveryEpochs.GroupJump + (uint)randomOffset;
+        return new EpochJump(Execute(w =>
+        {
+            w.Text("");
+            w.Int32(1_000 + randomOffset / 256);
+            w.UInt32(highestEpoch);
+            w.UInt32(skipped);
+        }).UInt32(), skipped);
+    }
+
+    /// <summary>Allows a member id to hold replicas again.</summary>
+    public void CancelDrain(byte member) => Execute(w =>
+    {
+        w.Byte(member);
+        w.Bool(false);
+    }, GroupOperation.Drain);
+
+    /// <summary>Requests that the replicas be spread evenly once the cluster runs.</summary>
+    public void Balance() => Execute(static w => w.Bool(true), GroupOperation.Balance);
 
     /// <summary>Records the recovery of a group, and the partitions that keep their state.</summary>
     public void RecoverGroup(string group, IReadOnlyCollection<(int Partition, ClusterConfiguration Formed, ulong Term)> kept) =>
@@ -38,7 +55,7 @@ internal sealed class OfflineCatalog(SessionHost root)
     });
 
     /// <summary>Runs the operation, and returns the fields of its answer.</summary>
-    private ByteReader Execute(Action<ByteWriter> arguments)
+    private ByteReader Execute(Action<ByteWriter> arguments, GroupOperation operation = GroupOperation.BeginAnew)
     {
         var (request, transaction, result) = (new ByteWriter(256), new ByteWriter(256), new ByteWriter(64));
         request.Int32(PrimitiveRequest.Marker);
@@ -46,7 +63,7 @@ internal sealed class OfflineCatalog(SessionHost root)
         request.Int64(_requestNumber - 1);
         request.Byte((byte)PrimitiveKind.Groups);
         request.Text(GroupRow.CatalogName);
-        request.Byte((byte)GroupOperation.BeginAnew);
+        request.Byte((byte)operation);
         arguments(request);
         long zxid = root.Table.NextZxid(), time = root.Table.LogTimeMillis;
         root.Machine.Prepare(new PrepareContext(_requestNumber, NoSession, time, Limits.MaxEntryBytes, Zxid: zxid, ClockMillis: 1),

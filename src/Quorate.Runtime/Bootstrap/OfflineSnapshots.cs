@@ -6,21 +6,27 @@ namespace Quorate.Runtime.Bootstrap;
 /// <summary>Writes the states of recovered replicas as snapshots, one at a time. The caller polls the stores.</summary>
 internal sealed class OfflineSnapshots
 {
-    private const int SliceBytes = 1024 * 1024;
-    private readonly Queue<(SurvivingReplica Replica, MemberStore Into)> _waiting = [];
+    public const int SliceBytes = 1024 * 1024;
+    private readonly Queue<(OfflineReplica Replica, MemberStore Into)> _waiting = [];
     private readonly ByteWriter _slice = new(), _second = new();
-    private SurvivingReplica? _current; // the replica being written
+    private OfflineReplica? _current; // the replica being written
     private MemberStore _into = null!;
     private SnapshotWriter _writer = null!;
     private bool _finished;
 
     /// <summary>Writes the promise not to vote below the term, and queues the snapshot. Returns the ticket of the promise.</summary>
-    public Ticket Add(SurvivingReplica replica, MemberStore into, ulong term)
+    public Ticket Add(OfflineReplica replica, MemberStore into, ulong term)
+    {
+        _waiting.Enqueue((replica, into));
+        return WritePromise(into, replica.Number, term);
+    }
+
+    /// <summary>Writes the promise of a partition not to vote below the term.</summary>
+    public static Ticket WritePromise(MemberStore into, int partition, ulong term)
     {
         var promise = new Outbox();
         var ticket = promise.PersistPromise(new Promise(term, 0, 0));
-        into.Journal.Partition(replica.Number).Gather(promise.Actions[0], default);
-        _waiting.Enqueue((replica, into));
+        into.Journal.Partition(partition).Gather(promise.Actions[0], default);
         return ticket;
     }
 
@@ -32,18 +38,17 @@ internal sealed class OfflineSnapshots
         return _current is null && _waiting.Count == 0;
     }
 
-    private void BeginWrite(SurvivingReplica replica, MemberStore into)
+    private void BeginWrite(OfflineReplica replica, MemberStore into)
     {
         IReplicaState state = replica.Sessions;
         (_current, _into, _finished) = (replica, into, false);
-        _writer = into.Snapshots.BeginWrite(replica.Number,
-            new SnapshotIdentity(replica.Sessions.AppliedIndex, replica.Sessions.AppliedTerm, state.Digest));
+        _writer = into.Snapshots.BeginWrite(replica.Number, replica.Position);
         state.BeginSnapshot(_slice, _second);
         _writer.Append(_slice.Written);
         _writer.Append(_second.Written);
     }
 
-    private void Write(SurvivingReplica replica)
+    private void Write(OfflineReplica replica)
     {
         IReplicaState state = replica.Sessions;
         while (!_finished && _writer.Unwritten < Limits.SnapshotUnwrittenBytes)

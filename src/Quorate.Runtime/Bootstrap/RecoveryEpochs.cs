@@ -30,6 +30,20 @@ internal static class RecoveryEpochs
     }
 
     /// <summary>
+    /// Derives an addition to the jumps from a new directory id, so that two clusters recovered from the same state issue different
+    /// versions, tokens and ids. It is a multiple of 256, because the low byte of a ballot identifies its owner.
+    /// </summary>
+    public static int RandomOffset(ulong directory)
+    {
+        int drawn = (int)(directory % 256) * 256;
+        Mutants.Swap(Mutant.NewClustersAlike, ref drawn, 0);
+        return drawn;
+    }
+
+    /// <summary>Returns the jump of the root of a new cluster.</summary>
+    public static EpochJump OfRoot(uint usedEpoch, int randomOffset) => new(usedEpoch, RootJump + (uint)randomOffset);
+
+    /// <summary>
     /// Returns the jump of one partition in a cluster that keeps running. The catalog knows an upper bound of its epochs, so the jump only
     /// adds a margin for a report that the survivor has missed.
     /// </summary>

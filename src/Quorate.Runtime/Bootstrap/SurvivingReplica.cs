@@ -1,4 +1,3 @@
-using Quorate.Runtime.Replica;
 using Quorate.Runtime.Sessions;
 using Quorate.Storage;
 
@@ -8,11 +7,10 @@ namespace Quorate.Runtime.Bootstrap;
 /// The replica of one partition at a stopped member. Its whole log is applied, including entries that the member did not know to be
 /// committed, because they may have been acknowledged.
 /// </summary>
-internal sealed class SurvivingReplica
+internal sealed class SurvivingReplica : OfflineReplica
 {
     private readonly MemberStore _store;
     private readonly PartitionLog _log;
-    private readonly uint _firstEpoch;
     private bool _skipped;
 
     /// <summary>Loads the replica. Throws <see cref="StorageRefusal"/> if its data is unusable.</summary>
@@ -20,19 +18,12 @@ internal sealed class SurvivingReplica
     /// <param name="formed">The configuration at index 0.</param>
     /// <param name="begun">The epoch in which the partition's versions begin.</param>
     public SurvivingReplica(MemberStore store, int number, IStateMachine machine, ClusterConfiguration formed, uint begun,
-        IEventLog eventLog)
+        IEventLog eventLog) : base(OfflineEnvironment.MeshOf(store.Identity), store.Identity.Self, number, machine, begun, eventLog)
     {
-        (_store, Number, _firstEpoch) = (store, number, begun);
+        _store = store;
         _log = store.Journal.Partition(number);
-        var mesh = OfflineEnvironment.MeshOf(store.Identity);
-        Sessions = new SessionHost(store.Identity.Self, 0, 0, new SessionOptions(), machine, new PeerFrames(mesh, number),
-            OfflineEnvironment.Instance, eventLog);
-        if (number != 0) Sessions.Table.SetFirstEpoch(begun);
         Restore(formed);
     }
-
-    public int Number { get; }
-    public SessionHost Sessions { get; }
 
     /// <summary>Gets the member and directory that hold this copy.</summary>
     public (ReplicaId Id, ulong Directory) Owner => (_store.Identity.Self, _store.DirectoryOf(Number));
@@ -44,26 +35,7 @@ internal sealed class SurvivingReplica
     public long DiscardedEntries => _log.Map.Last - Sessions.AppliedIndex;
 
     /// <summary>Gets the highest epoch, ballot or ring number that this member has promised or seen.</summary>
-    public ulong HighestTerm => Math.Max(_log.Promise.Term, Math.Max(_log.Map.LastTerm, Sessions.Table.Epoch - _firstEpoch));
-
-    /// <summary>
-    /// Adopts the configuration of the recovered cluster, and moves all counters above anything that the lost members may have issued, plus
-    /// <paramref name="randomOffset"/>. Returns the lowest term in which votes are allowed.
-    /// </summary>
-    public ulong Recover(ClusterConfiguration configuration, EpochJump jump, int randomOffset)
-    {
-        ulong term = jump.TermAfter(_firstEpoch, HighestTerm);
-        Sessions.BeginEntry(Sessions.AppliedIndex + 1, Sessions.AppliedTerm); // the position of the new configuration
-        Sessions.ApplyConfiguration(configuration);
-#if MUTANTS
-        if (Mutants.On(Mutant.NewClusterCountsOn)) return term;
-#endif
-        Sessions.Table.BeginRecovery(_firstEpoch + (uint)term, NewCluster.Jump + randomOffset);
-        (Sessions.Machine as INumberingMachine)?.SkipNumbers(NewCluster.Jump + randomOffset);
-        (Sessions.Machine as IIdIssuingMachine)?.RecordRecovery(Sessions.Table.Epoch);
-        if (Number != 0) Sessions.Table.CloseTerm(); // shows that this state has had no leader yet (RecoveryHoldBack)
-        return term;
-    }
+    public override ulong HighestTerm => Math.Max(_log.Promise.Term, Math.Max(_log.Map.LastTerm, base.HighestTerm));
 
     private void Restore(ClusterConfiguration formed)
     {
@@ -85,18 +57,15 @@ internal sealed class SurvivingReplica
 
     private void RestoreSnapshot(in BodyHandle body)
     {
-        IReplicaState state = Sessions;
-        ConfigurationAt? configuration = null;
-        state.BeginRestore();
+        BeginRestore();
         var reader = _store.Snapshots.OpenForRestore(body);
         bool whole = true;
-        while (whole && reader.ReadSlice(out var slice)) whole = state.RestoreSlice(slice, ref configuration);
-        if (!whole || !state.EndRestore() || configuration is null || state.Digest != body.Snapshot.Digest)
+        while (whole && reader.ReadSlice(out var slice)) whole = RestoreSlice(slice);
+        if (!whole || !EndRestore(body.Snapshot))
         {
             throw new StorageRefusal($"{PartitionLog.NameOf(Number)}: the snapshot at index {body.Snapshot.Index} does not reproduce "
                 + "the state that it was taken from. Try the directory of another member");
         }
-        state.EndInstall(body.Snapshot, configuration);
     }
 
     /// <summary>

@@ -15,7 +15,7 @@ namespace Quorate.Runtime.Groups;
 /// </summary>
 internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO io)
 {
-    private MemberStore? _memory; // opened on first use
+    private MemberStore? _memory = member.Options.MemorySeeds.Length > 0 ? OpenMemory(member, io) : null; // otherwise opened on first use
     private bool _isClosed, _isRefused;
 
     public static bool Knows(string storage) => storage is GroupRow.Disk or GroupRow.Mapped or GroupRow.Memory;
@@ -47,7 +47,7 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO io
     /// </summary>
     public MemberStore? FindStore(GroupRow group)
     {
-        if (group.Storage == GroupRow.Memory) return _memory ??= OpenMemory();
+        if (group.Storage == GroupRow.Memory) return _memory ??= OpenMemory(member, io);
         if (group.Storage != GroupRow.Mapped) return member.Store;
         try
         {
@@ -100,10 +100,15 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO io
         _memory?.Dispose();
     }
 
-    private MemberStore OpenMemory() =>
-        MemberStore.Open(member.Disk, member.Store.Journal.Options with
+    private static MemberStore OpenMemory(Member member, PartitionIO io)
+    {
+        var own = member.Store.Identity;
+        var options = member.Store.Journal.Options with
         {
-            Level = StorageLevel.Memory, DerivedIdentity = (DirectoryIds.InMemory(Own.Directory, Own.Run), Own.Run), Prepared = false,
+            Level = StorageLevel.Memory, DerivedIdentity = (DirectoryIds.InMemory(own.Directory, own.Run), own.Run), Prepared = false,
             HasUnreplicatedRecords = false,
-        }, io.Seed, io.Notes);
+        };
+        if (member.Options.MemorySeeds.Length > 0) options = Bootstrap.MemorySeeds.Load(member, options);
+        return MemberStore.Open(member.Disk, options, io.Seed, io.Notes);
+    }
 }

@@ -127,6 +127,21 @@ internal sealed class SessionTable
         _proposedSettings.Clear();
     }
 
+    /// <summary>Drops all that only ordered requests need, so that a protocol with a trusted leader can continue this state.</summary>
+    public void ForgetOrderedState()
+    {
+        SetSettings([], uint.MaxValue);
+        _votes.Clear();
+        _lastVotes.Clear();
+        _claims.Clear();
+        foreach (var session in _sessions)
+        {
+            _fingerprintSum -= FingerprintOf(session);
+            session.Locks = [];
+            _fingerprintSum += FingerprintOf(session);
+        }
+    }
+
     /// <summary>Records that a member proposes these settings, and returns how many members do.</summary>
     public int ProposeSettings(byte member, byte[] settings)
     {

@@ -12,6 +12,7 @@ namespace Quorate.Typed.Gossip;
 internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGossipGroups
 {
     private readonly SortedDictionary<string, GossipGroup> _groups = new(StringComparer.OrdinalIgnoreCase);
+    private readonly List<GossipGroup> _restored = []; // until the host lists them
     private readonly List<GossipPeer> _linked = [];
     private GossipPeer[] _peers = [];
     private GossipSendQueue[] _queues = [];
@@ -227,8 +228,25 @@ internal sealed class GossipGroups(IGossipHost host, GossipLimits limits) : IGos
         foreach (var group in _all)
             if (!present.Contains((group.Name, group.Epoch))) _groups.Remove(group.Name);
         foreach (var (name, epoch) in present)
-            if (!_groups.ContainsKey(name)) _groups.Add(name, new GossipGroup(name, epoch, NewReplica(), host.EventLog));
+            if (!_groups.ContainsKey(name)) _groups.Add(name, Open(name, epoch));
         _all = [.. _groups.Values];
+    }
+
+    /// <summary>Creates a group's replica before the first turn, and returns its state for the caller to fill from a backup.</summary>
+    public ConvergentState Restore(string name, uint epoch)
+    {
+        var core = NewReplica();
+        _restored.Add(new GossipGroup(name, epoch, core, host.EventLog));
+        return core.State;
+    }
+
+    private GossipGroup Open(string name, uint epoch)
+    {
+        if (_restored.Find(g => g.Name == name && g.Epoch == epoch) is not { } restored)
+            return new GossipGroup(name, epoch, NewReplica(), host.EventLog);
+        _restored.Remove(restored);
+        restored.Core!.SetPeers(_peers);
+        return restored;
     }
 
     private ConvergentCore NewReplica()

@@ -1,3 +1,4 @@
+using Quorate.Backups;
 using Quorate.Custom;
 using Quorate.Hosting;
 using Quorate.Http;
@@ -25,6 +26,7 @@ public sealed partial class QuorateMember : IRunnable
     private MemberFrontends? _frontends;
     private DataTree? _tree;
     private Recording? _recording;
+    private FirstStart? _firstStart;
     private UsersFile? _users;
     private AuditLog? _audit;
     private LoadMeter? _meter;
@@ -64,6 +66,7 @@ public sealed partial class QuorateMember : IRunnable
 
     MemberTurn IRunnable.Open()
     {
+        _firstStart = FirstStart.Begin(_runner.Disk, Options);
         _recording = OpenRecording();
         var (network, disk, notes) = (_runner.Network, _runner.Disk, _runner.EventLog);
         _signatures = _keyedIdentity is null ? null : new SignatureThreads(_keyedIdentity.Key, _keyedIdentity.Self, network.Wakeup.Signal);
@@ -95,7 +98,11 @@ public sealed partial class QuorateMember : IRunnable
         };
     }
 
-    void IRunnable.Started() => _recording?.Prepare();
+    void IRunnable.Started()
+    {
+        _firstStart?.Complete(_runner.Member!);
+        _recording?.Prepare();
+    }
 
     /// <summary>Reloads the users file and reports the member's load to its peers.</summary>
     void IRunnable.Tick()
@@ -129,6 +136,7 @@ public sealed partial class QuorateMember : IRunnable
 
     void IRunnable.Close()
     {
+        _firstStart?.Dispose();
         _signatures?.Dispose();
         _links?.Dispose();
     }
@@ -175,7 +183,7 @@ public sealed partial class QuorateMember : IRunnable
             SecureClients = Options.SecureAddress() is { } at && secure is not null ? (at.ToString(), secure) : null,
             Group = _keyedIdentity?.Group, Signatures = _signatures, Links = _links, Agreement = agreement, Memory = frontend.Memory,
             Groups = Options.WantedGroups(), Labels = Options.ParsedLabels(), Release = QuorateVersion.Text,
-            HttpLogin = _users?.Http.Hash ?? "",
+            HttpLogin = _users?.Http.Hash ?? "", MemorySeeds = _firstStart?.MemorySeeds ?? [],
             Protocol = GroupProtocol.Find(Options.Protocol, agreement with { Rules = _keyedIdentity?.Group.Rules ?? new() })!,
             Quorums = QuorumChoice.Parse(Options.Quorums, [.. members.Select(static m => m.Id)], out _)!,
             Storage = new StorageOptions

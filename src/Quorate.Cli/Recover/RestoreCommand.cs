@@ -1,0 +1,106 @@
+using System.CommandLine;
+using Quorate.Backups;
+using Quorate.Cli.Data;
+using Quorate.Cli.Serve;
+using Quorate.Commands;
+using Quorate.Runtime.Bootstrap;
+using Quorate.Storage;
+using Quorate.Wire;
+
+namespace Quorate.Cli.Recover;
+
+/// <summary>Implements <c>quorate restore</c>, which creates a new cluster from a backup file.</summary>
+internal static class RestoreCommand
+{
+    private const int LongestLeaseSeconds = 24 * 60 * 60;
+
+    public static Command Create()
+    {
+        var file = BackupInput.Argument();
+        var data = Flag.Required<string?>("--data", "DIR", "Data directory to create; it must be missing or empty");
+        var id = Flag.Optional<string?>("--id", "N", "This member's ID, which must be the lowest in --members; default: 1");
+        var members = Flag.Optional<string?>("--members", "ID=HOST:PORT,...", "Members of the new cluster; default: only this member");
+        var config = Flag.Optional<string?>("--config", "FILE", "JSON settings file of the member, as for `quorate serve`");
+        var (above, high) = (RecoverCommand.AboveOption(), RecoverCommand.HighTokenOption());
+        var lease = Flag.Optional<int>("--max-lease", "SECONDS",
+            "Longest HTTP lease or session timeout of the old cluster; the new one refuses clients for at least this long");
+        var raft = Flag.Switch("--as-raft", "Create a Raft cluster, whichever protocol the backup has; required for pbft");
+        var json = Flag.Switch("--json", "Print the result as JSON");
+        var command = new Command("restore", "Create a new cluster from a backup file. Run it at one member only; the others start with "
+            + "empty data directories. It reads the same environment variables as `quorate serve`.")
+        {
+            file, data, id, members, config, above, high, lease, raft, json,
+        };
+        command.SetAction(parsed =>
+        {
+            RecoverCommand.CheckAbove(parsed.GetValue(above), parsed.GetValue(high));
+            var flags = new[] { data, id, members }.Where(flag => parsed.GetValue(flag) is not null)
+                .Select(flag => new GivenSetting(flag.Name[2..], parsed.GetValue(flag)!, flag.Name));
+            var restore = new ClusterRestore(ServeSettings.Read(parsed.GetValue(config), ServeCommand.Environment(), [], flags))
+            {
+                Above = parsed.GetValue(above), MaxLeaseMillis = parsed.GetInRange(lease, 0, LongestLeaseSeconds) * 1000,
+                AsRaft = parsed.GetValue(raft),
+            };
+            var (contents, cluster) = Run(restore, parsed.GetValue(file)!);
+            if (parsed.GetValue(json)) PrintJson(restore, contents, cluster);
+            else Print(restore, contents, cluster);
+            return 0;
+        });
+        return command;
+    }
+
+    private static (BackupContents, ulong) Run(ClusterRestore restore, string file)
+    {
+        try
+        {
+            restore.Validate(); // before a pipe is consumed
+            using var input = BackupInput.Open(file);
+            using var copy = input.CanSeek ? null : BackupInput.Spool(input);
+            return restore.Run(copy ?? input);
+        }
+        catch (StorageRefusal refusal)
+        {
+            throw new CommandException(refusal.Message);
+        }
+        catch (InvalidDataException invalid)
+        {
+            throw new CommandException($"{BackupInput.NameOf(file)}: {DataOutput.Sanitize(invalid.Message)}", 1);
+        }
+        catch (Exception failure) when (failure is DiskException or IOException or UnauthorizedAccessException)
+        {
+            throw new CommandException($"cannot restore into {restore.Target.Data}: "
+                + $"{failure.Message.ReplaceLineEndings(" ").TrimEnd('.')}. Fix the cause, and run the command again", 1);
+        }
+    }
+
+    private static void Print(ClusterRestore restore, BackupContents contents, ulong cluster)
+    {
+        var settings = restore.Settings;
+        string storage = settings.Storage == "disk" ? "" : " --storage " + settings.Storage;
+        string protocol = restore.ProtocolFor(contents) == BootstrapRecord.Raft ? "" : " --protocol " + contents.Header.Protocol;
+        string others = settings.ParseMembers().Count == 1 ? "" : "\nStart the other members with EMPTY data directories:\n"
+            + $"    quorate serve --id N --data DIR --members {settings.Members}{protocol}{storage}";
+        Console.WriteLine($"""
+            Restored this backup as the new cluster {ClusterIds.Format(cluster)}:
+            {BackupVerifyCommand.Describe(contents)}
+
+            Make sure that no member of the old cluster is running. Then start member {settings.Id}:
+                quorate serve --data {restore.Target.Data}{storage}{others}
+
+              - Clients are refused until old locks have timed out: for maxSessionTimeout (40 s by default), or --max-lease if longer.
+              - {RecoverText.Tokens(restore.Above)}
+            """);
+        if (contents.Groups.Any(static g => g.Storage == GroupRow.Memory))
+            Console.WriteLine("  - Gossip and memory groups are loaded once. A restart loses them until another member has a copy.");
+    }
+
+    private static void PrintJson(ClusterRestore restore, BackupContents contents, ulong cluster) => DataOutput.WriteLine(json =>
+    {
+        json.WriteString("cluster", ClusterIds.Format(cluster));
+        json.WriteNumber("id", restore.Settings.Id);
+        json.WriteString("data", restore.Target.Data);
+        json.WriteStartObject("backup");
+        BackupVerifyCommand.WriteJson(json, contents);
+        json.WriteEndObject();
+    });
+}

@@ -1,0 +1,70 @@
+using Quorate.Hosting;
+using Quorate.Runtime;
+using Quorate.Runtime.Bootstrap;
+using Quorate.Storage;
+using Quorate.Storage.FileSystem;
+
+namespace Quorate.Backups;
+
+/// <summary>
+/// Creates the data directory of a new cluster's first member from a backup (backup-format.md §3). It throws <see cref="StorageRefusal"/>
+/// for unsuitable settings and directories, and <see cref="InvalidDataException"/> for an unusable backup, before it writes anything.
+/// </summary>
+/// <param name="settings">The valid settings with which the member will run.</param>
+internal sealed class ClusterRestore(QuorateOptions settings)
+{
+    public QuorateOptions Settings => settings;
+
+    public RestoreDirectory Target { get; } = new(settings.Data);
+
+    /// <summary>Gets a value that every new token, version and id exceeds.</summary>
+    public long Above { get; init; }
+
+    /// <summary>Gets the minimum time for which the new cluster refuses clients, so that leases of the old one run out.</summary>
+    public int MaxLeaseMillis { get; init; }
+
+    /// <summary>Gets a value indicating whether the new cluster uses Raft instead of the backup's protocol.</summary>
+    public bool AsRaft { get; init; }
+
+    public string ProtocolFor(BackupContents contents) => AsRaft ? BootstrapRecord.Raft : contents.Header.Protocol;
+
+    /// <summary>Checks the settings and the directory.</summary>
+    public void Validate()
+    {
+        var members = settings.ParseMembers();
+        int first = members.Min(static m => m.Id);
+        // Only the lowest id can propose a new cluster (storage.md §6.2), so the empty members cannot form one of their own.
+        if (settings.Id != first)
+            throw new StorageRefusal($"member {settings.Id} must not be restored, because each restore creates a separate cluster. "
+                + $"Restore only member {first}, which has the lowest id, and start the others with empty data directories");
+        if (members.Count > Limits.MaxVoters)
+            throw new StorageRefusal($"members: a new cluster has at most {Limits.MaxVoters} members. Restore with a shorter list, and "
+                + "add the others with `quorate members add`");
+        if (settings.Storage == "memory") throw new StorageRefusal("storage: a restore needs the level 'disk' or 'mapped', not 'memory'");
+        if (new NewDirectory(settings.Data, settings.Storage).Validate(settings.SegmentBytes) is { } unsuitable)
+            throw new StorageRefusal(unsuitable);
+        Target.EnsureEmpty();
+    }
+
+    /// <summary>Reads a seekable stream twice: to verify it, and to restore it. Returns its contents and the new cluster's id.</summary>
+    public (BackupContents Contents, ulong ClusterId) Run(Stream backup)
+    {
+        Validate();
+        var contents = BackupContents.Verify(backup);
+        string protocol = ProtocolFor(contents);
+        if (GroupProtocol.Find(protocol, new AgreementOptions())!.Keyed)
+            throw new StorageRefusal($"a {protocol} cluster cannot start from one member's data. Add --as-raft to restore the data into "
+                + "a Raft cluster, which does not tolerate Byzantine members");
+        if (settings.Protocol != BootstrapRecord.Raft && settings.Protocol != protocol)
+            throw new StorageRefusal($"protocol: the restored cluster uses {protocol}, not {settings.Protocol}. Change the setting");
+        backup.Position = 0;
+        using var disk = new FileDisk(static () => { });
+        disk.CreateDirectory(Target.Data);
+        using var held = disk.Lock(Target.Data);
+        Target.Begin(disk);
+        ulong cluster;
+        using (var store = new RestoredStore(this, contents)) cluster = store.Write(new BackupLoader(backup));
+        Target.Complete(disk);
+        return (contents, cluster);
+    }
+}

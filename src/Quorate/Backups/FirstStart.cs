@@ -1,0 +1,95 @@
+using Quorate.Runtime;
+using Quorate.Runtime.Bootstrap;
+using Quorate.Storage;
+using Quorate.Typed.Gossip;
+
+namespace Quorate.Backups;
+
+/// <summary>
+/// Hands the seeds of a restored directory to the first member that starts successfully, and to no later one (backup-format.md §4).
+/// Failures are <see cref="StorageRefusal"/> or <see cref="DiskException"/>.
+/// </summary>
+internal sealed class FirstStart(IDisk disk, RestoreDirectory directory) : IDisposable
+{
+    // Without this lock, a second process could rewind the run after the first one has used it.
+    private IDisposable? _lock = disk.Lock(directory.Data);
+    private string[] _seeds = [];
+
+    public string[] MemorySeeds => SeedsOf(RestoreDirectory.MemorySeedPrefix);
+
+    /// <summary>Prepares the start, before the store is opened. Returns null unless this is the first start after a restore.</summary>
+    public static FirstStart? Begin(IDisk disk, QuorateOptions options)
+    {
+        var directory = new RestoreDirectory(options.Data);
+        if (File.Exists(directory.Incomplete))
+            throw new StorageRefusal($"the restore into {directory.Data} has not finished. Wait for it, or run `quorate restore` again");
+        if (File.Exists(directory.Done)) DeleteSeeds(disk, directory); // the first start may have been killed
+        if (!File.Exists(directory.Pending)) return null;
+        var start = new FirstStart(disk, directory);
+        try
+        {
+            start.Prepare(options);
+            return start;
+        }
+        catch
+        {
+            start.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Loads the gossip groups and discards all seeds. The member has started, but has not run a turn.</summary>
+    public void Complete(Member member)
+    {
+        foreach (string path in SeedsOf(RestoreDirectory.GossipSeedPrefix))
+        {
+            using var file = new SeedFile(disk, path, create: false);
+            GossipSeeds.Load(file, (GossipGroups)member.Groups!.Gossip!);
+        }
+        disk.Rename(directory.Pending, directory.Done);
+        disk.SyncDirectory(directory.Data);
+        DeleteSeeds(disk, directory);
+        Dispose();
+    }
+
+    public void Dispose()
+    {
+        _lock?.Dispose();
+        _lock = null;
+    }
+
+    private static void DeleteSeeds(IDisk disk, RestoreDirectory directory)
+    {
+        foreach (string name in disk.List(directory.Seeds)) disk.Delete(Path.Join(directory.Seeds, name));
+    }
+
+    private string[] SeedsOf(string prefix) =>
+        [.. _seeds.Where(name => name.StartsWith(prefix, StringComparison.Ordinal)).Select(name => Path.Join(directory.Seeds, name))];
+
+    private void Prepare(QuorateOptions options)
+    {
+        if (!File.Exists(directory.Pending)) throw new StorageRefusal($"{directory.Data} is in use by another process");
+        _seeds = File.ReadAllLines(directory.Pending);
+        if (directory.Inspect(disk) is not { } restored || _seeds.Except(disk.List(directory.Seeds)).Any())
+            throw new StorageRefusal($"{directory.Data} lacks files of its restore. Empty it, and run `quorate restore` again");
+        string level = restored.Level.ToString().ToLowerInvariant();
+        if (level != options.Storage)
+            throw new StorageRefusal($"{directory.Data} was restored with storage={level}, so this member would start without that data. "
+                + $"Set storage={level}");
+        CheckMembers(BootstrapRecord.Decode(restored.BootstrapState.Span)!.Configuration, options);
+        var storage = new StorageOptions { DataDirectory = directory.Data, Self = new ReplicaId((byte)options.Id), Level = restored.Level };
+        using var identity = IdentityFile.Load(disk, StorePaths.Root(storage), storage);
+        identity.RewindRun(RestoreDirectory.RestoreRun, disk.BootId);
+    }
+
+    /// <summary>Refuses members that the restore did not name. If each of them was restored alone, there would be several clusters.</summary>
+    private void CheckMembers(ClusterConfiguration restored, QuorateOptions options)
+    {
+        foreach (var (id, address) in options.ParseMembers())
+        {
+            if (address.Length == 0 || restored.Find(new ReplicaId(id)) is not null) continue;
+            throw new StorageRefusal($"members: {directory.Data} was restored for a cluster without member {id}. Empty the data "
+                + "directories of all members, and run `quorate restore` with --members, only at the member with the lowest id");
+        }
+    }
+}

@@ -1,0 +1,103 @@
+using Quorate.Runtime.Bootstrap;
+using Quorate.Storage;
+using Quorate.Storage.FileSystem;
+
+namespace Quorate.Backups;
+
+/// <summary>
+/// Tracks the progress of a restore in a data directory. One marker file is renamed from <see cref="Incomplete"/> to <see cref="Pending"/>
+/// to <see cref="Done"/>, so each step is atomic (backup-format.md §4).
+/// </summary>
+internal sealed class RestoreDirectory(string data)
+{
+    /// <summary>The run of the identity in which the restore writes. The first start has the next one.</summary>
+    public const ulong RestoreRun = 1;
+
+    public const string MemorySeedPrefix = "memory-", GossipSeedPrefix = "gossip-";
+
+    private const string SeedsName = "restore.seeds";
+
+    /// <summary>The folders that a restore creates.</summary>
+    private static readonly string[] s_folders = ["disk", "disk.mapped", "mapped", "mapped.mapped", SeedsName];
+
+    public string Data { get; } = Path.GetFullPath(data);
+
+    /// <summary>Gets the marker of a restore that is running or was interrupted.</summary>
+    public string Incomplete => Path.Join(Data, "restore.incomplete");
+
+    /// <summary>Gets the marker of a complete restore that no member has served yet. It lists the seeds.</summary>
+    public string Pending => Path.Join(Data, "restore.pending");
+
+    public string Done => Path.Join(Data, "restore.done");
+
+    public string Seeds => Path.Join(Data, SeedsName);
+
+    /// <summary>Returns the id and protocol of the member in a directory, or null if no restore has created it.</summary>
+    /// <exception cref="QuorateConfigurationException">The identity file cannot be read.</exception>
+    public static (int Id, string Protocol)? MemberIn(string data)
+    {
+        if (data.Length == 0) return null;
+        var directory = new RestoreDirectory(data);
+        if (!File.Exists(directory.Pending) && !File.Exists(directory.Done)) return null;
+        using var disk = new FileDisk(static () => { });
+        try
+        {
+            return directory.Inspect(disk) is { } identity && BootstrapRecord.Decode(identity.BootstrapState.Span) is { } formed
+                ? (identity.Self.Value, formed.Protocol) : null;
+        }
+        catch (Exception failure) when (failure is StorageRefusal or DiskException)
+        {
+            throw new QuorateConfigurationException(failure.Message, failure);
+        }
+    }
+
+    public IdentityFile? Inspect(IDisk disk) =>
+        IdentityFile.Inspect(disk, Data, StorageLevel.Disk) ?? IdentityFile.Inspect(disk, Data, StorageLevel.Mapped);
+
+    /// <summary>Throws <see cref="StorageRefusal"/> unless the directory is missing, empty, or left by an interrupted restore.</summary>
+    public void EnsureEmpty()
+    {
+        if (!Directory.Exists(Data)) return;
+        string[] remains = File.Exists(Incomplete) ? [Path.GetFileName(Incomplete), .. s_folders] : [];
+        foreach (string name in new DirectoryInfo(Data).EnumerateFileSystemInfos().Select(static entry => entry.Name))
+        {
+            if (name is "lost+found" or "lock" || remains.Contains(name)) continue;
+            throw new StorageRefusal($"{Data} is not empty: it contains {name}. Move its contents away, or choose another directory");
+        }
+    }
+
+    /// <summary>Marks the directory as incomplete, and removes what an earlier attempt wrote. The caller holds its lock.</summary>
+    public void Begin(IDisk disk)
+    {
+        EnsureEmpty();
+        disk.Open(Incomplete, create: true).Dispose();
+        disk.SyncDirectory(Data);
+        foreach (string folder in s_folders.Select(name => Path.Join(Data, name)).Where(Directory.Exists))
+            Directory.Delete(folder, recursive: true);
+        disk.CreateDirectory(Seeds);
+    }
+
+    /// <summary>Syncs all files, also those of storage level mapped, and then allows a member to start.</summary>
+    public void Complete(IDisk disk)
+    {
+        foreach (string folder in s_folders.Select(name => Path.Join(Data, name)).Where(Directory.Exists)) SyncFolder(disk, folder);
+        File.WriteAllLines(Incomplete, disk.List(Seeds));
+        SyncFile(disk, Incomplete);
+        disk.SyncDirectory(Data);
+        disk.Rename(Incomplete, Pending);
+        disk.SyncDirectory(Data);
+    }
+
+    private static void SyncFolder(IDisk disk, string folder)
+    {
+        foreach (string name in disk.ListDirectories(folder)) SyncFolder(disk, Path.Join(folder, name));
+        foreach (string name in disk.List(folder)) SyncFile(disk, Path.Join(folder, name));
+        disk.SyncDirectory(folder);
+    }
+
+    private static void SyncFile(IDisk disk, string path)
+    {
+        using var file = disk.Open(path, create: false);
+        file.Sync();
+    }
+}

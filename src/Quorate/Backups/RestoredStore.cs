@@ -1,0 +1,148 @@
+using Quorate.Hosting;
+using Quorate.Primitives;
+using Quorate.Primitives.Convergent;
+using Quorate.Runtime;
+using Quorate.Runtime.Bootstrap;
+using Quorate.Runtime.Groups;
+using Quorate.Storage;
+using Quorate.Storage.FileSystem;
+using Quorate.Transport.Sockets;
+using Quorate.Wire;
+
+namespace Quorate.Backups;
+
+/// <summary>
+/// Writes the states of a verified backup into a new store, with the same jumps as <see cref="NewCluster"/>. Each partition starts with
+/// one replica, because only the running cluster knows the labels by which it places the others.
+/// </summary>
+internal sealed class RestoredStore : IEventLog, IDisposable
+{
+    private const int PollMillis = 2;
+
+    private readonly ClusterRestore _restore;
+    private readonly BackupContents _contents;
+    private readonly AutoResetEvent _wakeup = new(false);
+    private readonly FileDisk _disk;
+    private readonly OfflineSnapshots _snapshots = new();
+    private MemberStore? _store;
+    private string? _diskFailure;
+    private int _seeds;
+
+    public RestoredStore(ClusterRestore restore, BackupContents contents)
+    {
+        (_restore, _contents) = (restore, contents);
+        _disk = new FileDisk(() => _wakeup.Set());
+    }
+
+    private MemberStore Store => _store!;
+
+    private ReplicaId Self => new((byte)_restore.Settings.Id);
+
+    private int RandomOffset => RecoveryEpochs.RandomOffset(Store.Identity.Directory);
+
+    /// <summary>Writes everything and closes the store. Returns the id of the new cluster.</summary>
+    public ulong Write(BackupLoader loader)
+    {
+        var formed = Open();
+        if (_restore.AsRaft) loader.Root.Sessions.Table.ForgetOrderedState();
+        uint usedEpoch = RecoveryEpochs.EpochOf(_restore.Above);
+        ulong term = Recover(loader.Root, formed.Configuration, RecoveryEpochs.OfRoot(usedEpoch, RandomOffset));
+        var catalog = new OfflineCatalog(loader.Root.Sessions);
+        var jump = catalog.SkipNumbers(Math.Max(usedEpoch, _contents.HighestEpoch), RandomOffset);
+        var kept = loader.Groups.ToDictionary(static g => g.Name, static _ => new List<(int, ClusterConfiguration, ulong)>());
+        string address = formed.Configuration.Find(Self)!.Address;
+        loader.ReadGroups((group, row, replica) => kept[group.Name].Add(WritePartition(group, row, replica, address, jump)), WriteGossip);
+        foreach (var group in loader.Groups) catalog.RecoverGroup(group.Name, kept[group.Name]);
+        foreach (byte member in loader.Groups.SelectMany(static g => g.Drained).Distinct()) catalog.CancelDrain(member);
+        if (formed.Members.Length > 1) catalog.Balance();
+        _snapshots.Add(loader.Root, Store, term);
+        PollUntil(() => _snapshots.Poll() && NewCluster.IsSaved(Store));
+        Store.BeginClose();
+        PollUntil(() => Store.IsClosed);
+        return formed.ClusterId;
+    }
+
+    public void Dispose()
+    {
+        _disk.Dispose(); // first, so that no work is using the files
+        _store?.Dispose();
+        _wakeup.Dispose();
+    }
+
+    /// <summary>Records the failures that a running member would retry forever.</summary>
+    void IEventLog.Log(LogEvent kind, int level, string text)
+    {
+        if (level >= 2 && kind is LogEvent.DiskFailed or LogEvent.NoRoom) _diskFailure ??= text;
+    }
+
+    private BootstrapRecord Open()
+    {
+        var (settings, protocol) = (_restore.Settings, _restore.ProtocolFor(_contents));
+        _store = MemberStore.Open(_disk, new StorageOptions
+        {
+            DataDirectory = _restore.Target.Data, Self = Self, Level = Enum.Parse<StorageLevel>(settings.Storage, ignoreCase: true),
+            SegmentBytes = settings.SegmentBytes, EntriesAreVotes = GroupProtocol.Find(protocol, new AgreementOptions())!.EntriesAreVotes,
+        }, new SystemSeed(), this);
+        if (!Store.Fresh) throw new StorageRefusal($"a member was started in {_restore.Target.Data} during the restore");
+        Store.UsesGroups = true;
+        Store.UseRules(RulesLevel.V7); // older releases would ignore the seeds
+        var members = settings.ParseMembers();
+        var listed = QuorumChoice.Parse(settings.Quorums, [.. members.Select(static m => m.Id)], out _)!
+            .ApplyTo([.. members.Select(static m => new ConfiguredMember(new ReplicaId(m.Id), 0, true, m.Address))]);
+        var formed = new BootstrapRecord(1, NewCluster.WithOnlyVoter(listed, Self, Store.Identity.Directory), protocol);
+        Store.Identity.Save(formed.ClusterId, formed.Encode(), formed: true);
+        return formed;
+    }
+
+    private (int, ClusterConfiguration, ulong) WritePartition(
+        GroupRow group, GroupPartition row, OfflineReplica replica, string address, EpochJump jump)
+    {
+        var into = group.Storage switch { GroupRow.Memory => null, GroupRow.Mapped => Store.OpenMapped(), _ => Store };
+        ulong directory = into?.Identity.Directory ?? DirectoryIds.InMemory(Store.Identity.Directory, RestoreDirectory.RestoreRun + 1);
+        var formed = new ClusterConfiguration([new ConfiguredMember(Self, directory, true, address)]);
+        ulong term = Recover(replica, formed, jump);
+        if (into is null)
+        {
+            using var file = CreateSeed(RestoreDirectory.MemorySeedPrefix);
+            MemorySeeds.Save(file, group, replica, term);
+        }
+        else
+        {
+            _snapshots.Add(replica, into, term);
+            into.Assignments.Set(CatalogAssignments.Of(group, row, AssignmentState.Begun, formed));
+            PollUntil(_snapshots.Poll);
+        }
+        return (row.Number, formed, term);
+    }
+
+    private void WriteGossip(GroupRow group, ConvergentState state)
+    {
+        using var file = CreateSeed(RestoreDirectory.GossipSeedPrefix);
+        GossipSeeds.Save(file, group, state);
+    }
+
+    private SeedFile CreateSeed(string prefix) => new(_disk, Path.Join(_restore.Target.Seeds, $"{prefix}{++_seeds}"), create: true);
+
+    private ulong Recover(OfflineReplica replica, ClusterConfiguration configuration, EpochJump jump)
+    {
+        ulong term = replica.Recover(configuration, jump, RandomOffset);
+        var (table, rows) = (replica.Sessions.Table, BackupLoader.MachineOf(replica).Store);
+        if (table.HoldBack is { } holdBack)
+            table.Attach(holdBack, holdBack.Attached, Math.Max(holdBack.TimeoutMillis, _restore.MaxLeaseMillis));
+        OfflineRows.RestartLeases(rows);
+        Store.UseRules(rows.Level);
+        return term;
+    }
+
+    private void PollUntil(Func<bool> isDone)
+    {
+        while (true)
+        {
+            Store.Poll(BootClock.Now());
+            if (Store.Failed is { } failed) throw failed;
+            if (_diskFailure is not null) throw new DiskException(DiskFailure.Broken, _diskFailure);
+            if (isDone()) return;
+            _wakeup.WaitOne(PollMillis);
+        }
+    }
+}
