@@ -84,7 +84,7 @@ internal sealed partial class MemberStore : IDisposable
         if (options.SegmentBytes < min || options.SegmentBytes % Limits.BlockBytes != 0)
             throw new StorageRefusal($"SegmentBytes is {options.SegmentBytes}; for entries of up to {options.MaxEntryBytes} bytes it must be at least {min}, and a multiple of {Limits.BlockBytes}");
         var given = disk;
-        disk = options.MemoryFiles ?? AtLevel(disk, options.Level);
+        disk = AtLevel(disk, options.Level);
         string root = StorePaths.Root(options);
         CreateRoot(disk, options, root);
         var held = TakeLock(disk, root);

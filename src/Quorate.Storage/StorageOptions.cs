@@ -79,9 +79,6 @@ internal sealed record StorageOptions
     /// <summary>Gets the nonce that identifies this process in <see cref="RecentStarts"/>, or 0 if no peer will see this start.</summary>
     public ulong ProcessNonce { get; init; }
 
-    /// <summary>Gets the files of a store at level memory that is opened more than once, or null to start without files.</summary>
-    public MemoryDisk? MemoryFiles { get; init; }
-
     /// <summary>
     /// Gets the function that decides whether this member is the only voter of a damaged partition, and must stop before writing anything
     /// (§2.4). By default it is not.

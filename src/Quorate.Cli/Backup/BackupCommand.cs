@@ -22,6 +22,8 @@ internal static class BackupCommand
         };
         var command = new Command("backup", "Back up a running cluster to one file.") { file };
         var options = new ClientCommandOptions(command);
+        foreach (var option in command.Options) option.Recursive = false; // verify needs no cluster
+        command.Add(Recover.BackupVerifyCommand.Create());
         command.SetAction(parsed =>
         {
             string path = Validate(parsed.GetValue(file), options.IsJson(parsed));

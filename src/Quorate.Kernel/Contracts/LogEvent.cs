@@ -135,6 +135,12 @@ internal enum LogEvent
     /// <summary>The flight recorder reports its state.</summary>
     Recorder = 1600,
 
+    /// <summary>A scheduled backup was written.</summary>
+    BackupWritten = 1700,
+
+    /// <summary>A scheduled backup failed, or had a problem with TLS, with the gossip data of a member, or with old files.</summary>
+    BackupFailed = 1701,
+
     /// <summary>A .NET client connected to a member.</summary>
     ClientConnected = 2000,
 

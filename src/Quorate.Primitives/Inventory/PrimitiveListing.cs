@@ -83,7 +83,9 @@ internal sealed class PrimitiveListing(RowTable table, RowStore? store)
         return true;
     }
 
-    private static long CountEntries(Rows rows, long rowCount) => rows.Kind switch
+    public static bool Lists(PrimitiveKind kind) => s_kinds.Contains(kind);
+
+    public static long CountEntries(Rows rows, long rowCount) => rows.Kind switch
     {
         <= PrimitiveKind.Election => WaitQueueListing.Count(rows),
         PrimitiveKind.Queue or PrimitiveKind.WorkQueue => QueueItems.HeadOf(QueuePart.Items, rows).Items,

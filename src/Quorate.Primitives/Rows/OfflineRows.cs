@@ -1,3 +1,4 @@
+using Quorate.Primitives.Inventory;
 using Quorate.Primitives.Transactions;
 using Quorate.Wire;
 
@@ -6,15 +7,18 @@ namespace Quorate.Primitives;
 /// <summary>Scans a row store that was read from a backup. The scans are unbounded, so a running member must not use them.</summary>
 internal static class OfflineRows
 {
-    /// <summary>Counts the rows of the users' primitives, and the bytes of their keys and values.</summary>
+    /// <summary>Adds up the entries and bytes of all primitives, as a listing shows them.</summary>
     public static (long Entries, long Bytes) Measure(RowStore store)
     {
         var (rows, entries, bytes) = (store.Stored, 0L, 0L);
-        for (int row = 1; row < rows.Limit; row++)
+        for (byte[] from = [(byte)PrimitiveKind.Lock]; rows.At(rows.Seek(from)) is not 0 and var row;)
         {
-            if (!rows.IsInUse(row) || !RowKeys.TrySplit(rows.Key(row), out var kind, out _, out var key)) continue;
-            if (kind is PrimitiveKind.Groups or PrimitiveKind.Transaction or > PrimitiveKind.List) continue;
-            (entries, bytes) = (entries + 1, bytes + key.Length + rows.Value(row).Length);
+            var scope = RowKeys.ScopeOf(rows.Key(row));
+            from = [.. scope[..^1], 1]; // the lowest key after all of its rows
+            var (kind, size) = ((PrimitiveKind)scope[0], rows.Sizes!.Of(scope));
+            if (!PrimitiveListing.Lists(kind)) continue;
+            entries += PrimitiveListing.CountEntries(store.RowsOf(kind, scope[1..^1]), size.Rows);
+            bytes += size.Bytes;
         }
         return (entries, bytes);
     }

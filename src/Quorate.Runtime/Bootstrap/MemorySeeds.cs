@@ -14,9 +14,6 @@ namespace Quorate.Runtime.Bootstrap;
 /// </summary>
 internal static class MemorySeeds
 {
-    /// <summary>The time that passes for the store between two polls, so that its rate limit never delays the start.</summary>
-    private const long StepMicros = 1_000_000;
-
     /// <summary>Saves a replica that has been recovered in this term.</summary>
     public static void Save(SeedFile file, GroupRow group, OfflineReplica replica, ulong term)
     {
@@ -38,19 +35,13 @@ internal static class MemorySeeds
         file.Finish();
     }
 
-    /// <summary>
-    /// Writes the seeds into in-memory files as if an earlier run had left them, because only the recovery of a store makes a snapshot the
-    /// start of a log. Returns the options that open those files.
-    /// </summary>
-    public static StorageOptions Load(Member member, StorageOptions options)
+    /// <summary>Makes each seed the start of a log in the empty in-memory store, before any replica uses it.</summary>
+    public static void Load(Member member, MemberStore store)
     {
-        options = options with { MemoryFiles = new MemoryDisk() };
-        var (directory, run) = options.DerivedIdentity!.Value;
-        using var store = MemberStore.Open(member.Disk, options with { DerivedIdentity = (directory, run - 1) }, member.Seed, member.Notes);
-        var now = member.Now;
         void Poll()
         {
-            store.Poll(now = now with { Micros = now.Micros + StepMicros });
+            store.Snapshots.AllowBurst();
+            store.Poll(member.Now);
             if (store.Failed is { } failed) throw failed;
         }
         foreach (string path in member.Options.MemorySeeds)
@@ -58,10 +49,6 @@ internal static class MemorySeeds
             using var file = new SeedFile(member.Disk, path, create: false);
             Load(file, store, Poll);
         }
-        while (!NewCluster.IsSaved(store)) Poll();
-        store.BeginClose();
-        while (!store.IsClosed) Poll();
-        return options;
     }
 
     private static void Load(SeedFile file, MemberStore store, Action poll)
@@ -72,7 +59,7 @@ internal static class MemorySeeds
         if (ClusterConfiguration.Decode(r.Sized()) is not { } formed || group is null) throw file.Damaged();
         if (!formed.IsVoter(store.Identity.Self, store.Identity.Directory)) throw file.Damaged();
         store.Assignments.Set(CatalogAssignments.Of(group, group.Partitions.First(p => p.Number == number), AssignmentState.Begun, formed));
-        OfflineSnapshots.WritePromise(store, number, r.UInt64());
+        var promise = new Promise(r.UInt64(), 0, 0);
         var writer = store.Snapshots.BeginWrite(number, new SnapshotIdentity(r.Int64(), r.UInt64(), r.UInt64()));
         long rows = r.Int64();
         for (var slice = file.Read(); !slice.IsEmpty; slice = file.Read())
@@ -84,5 +71,9 @@ internal static class MemorySeeds
         SnapshotEvent outcome;
         while (!store.Snapshots.TryTakeEvent(out outcome)) poll();
         if (outcome.Kind != SnapshotEventKind.Stored) throw new DiskException(DiskFailure.Broken, outcome.Reason);
+        var outbox = new Outbox();
+        outbox.PersistSwitch(outcome.Body, keepTail: false, promise);
+        store.Journal.Partition(number).Gather(outbox.Actions[0] with { Ticket = default }, default); // all tickets belong to the core
+        while (!store.Journal.IsQuiet) poll();
     }
 }

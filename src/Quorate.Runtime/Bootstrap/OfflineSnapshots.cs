@@ -17,16 +17,10 @@ internal sealed class OfflineSnapshots
     /// <summary>Writes the promise not to vote below the term, and queues the snapshot. Returns the ticket of the promise.</summary>
     public Ticket Add(OfflineReplica replica, MemberStore into, ulong term)
     {
-        _waiting.Enqueue((replica, into));
-        return WritePromise(into, replica.Number, term);
-    }
-
-    /// <summary>Writes the promise of a partition not to vote below the term.</summary>
-    public static Ticket WritePromise(MemberStore into, int partition, ulong term)
-    {
         var promise = new Outbox();
         var ticket = promise.PersistPromise(new Promise(term, 0, 0));
-        into.Journal.Partition(partition).Gather(promise.Actions[0], default);
+        into.Journal.Partition(replica.Number).Gather(promise.Actions[0], default);
+        _waiting.Enqueue((replica, into));
         return ticket;
     }
 

@@ -300,7 +300,7 @@ internal sealed partial class GroupHost
             {
                 ElectionTimeoutMicros = Math.Max(options.Agreement.ElectionTimeoutMicros, 6 * HeartbeatMicros),
                 HeartbeatMicros = HeartbeatMicros / 2, // one per grid interval, even if the previous one was late
-                IsDurable = options.Agreement.IsDurable && _stores.SurvivesRestart(store), Rotation = assignment.Partition,
+                IsDurable = options.Agreement.IsDurable && _stores.IsComplete(store, assignment.Partition), Rotation = assignment.Partition,
                 InflightBytes = _member.PartitionLimits.InflightBytes,
             }) is not { } protocol)
         {

@@ -65,6 +65,12 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO io
     /// <summary>Determines whether a store survives a restart of the process.</summary>
     public bool SurvivesRestart(MemberStore store) => store != _memory;
 
+    /// <summary>
+    /// Determines whether a starting replica has all that it ever acknowledged. In memory, only a restored one starts with a snapshot.
+    /// </summary>
+    public bool IsComplete(MemberStore store, int partition) =>
+        SurvivesRestart(store) || (member.Options.MemorySeeds.Length > 0 && !store.Snapshots.Newest(partition).Snapshot.IsNone);
+
     /// <summary>Determines whether a store can lose its data, and so change its directory id, in a restart or reboot.</summary>
     public bool IsVolatile(MemberStore store) => store != member.Store;
 
@@ -108,7 +114,8 @@ internal sealed class GroupStores(Member member, PeerRuns linked, PartitionIO io
             Level = StorageLevel.Memory, DerivedIdentity = (DirectoryIds.InMemory(own.Directory, own.Run), own.Run), Prepared = false,
             HasUnreplicatedRecords = false,
         };
-        if (member.Options.MemorySeeds.Length > 0) options = Bootstrap.MemorySeeds.Load(member, options);
-        return MemberStore.Open(member.Disk, options, io.Seed, io.Notes);
+        var store = MemberStore.Open(member.Disk, options, io.Seed, io.Notes);
+        Bootstrap.MemorySeeds.Load(member, store);
+        return store;
     }
 }

@@ -405,6 +405,9 @@ internal sealed partial class SnapshotStore
         return token == 0 ? null : _files.Find(f => f.Token == token);
     }
 
+    /// <summary>Lets the next poll write at once, although no time has passed.</summary>
+    internal void AllowBurst() => _allowance = Limits.SnapshotUnwrittenBytes;
+
     private void RefillAllowance(Instant now)
     {
         long gained = (long)((Int128)(now.Micros - _allowanceAt) * _options.SnapshotBytesPerSecond / 1_000_000);

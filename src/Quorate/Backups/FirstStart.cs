@@ -82,7 +82,7 @@ internal sealed class FirstStart(IDisk disk, RestoreDirectory directory) : IDisp
         identity.RewindRun(RestoreDirectory.RestoreRun, disk.BootId);
     }
 
-    /// <summary>Refuses members that the restore did not name. If each of them was restored alone, there would be several clusters.</summary>
+    /// <summary>Refuses members that the restore did not name. Restoring each alone would create several clusters.</summary>
     private void CheckMembers(ClusterConfiguration restored, QuorateOptions options)
     {
         foreach (var (id, address) in options.ParseMembers())

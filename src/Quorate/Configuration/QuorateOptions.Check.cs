@@ -21,7 +21,8 @@ public sealed partial class QuorateOptions
     /// its value and the allowed values.
     /// </returns>
     public string? Check() =>
-        CheckAddresses() ?? CheckTls() ?? CheckProtocol() ?? CheckLabels() ?? CheckGroups() ?? CheckClients() ?? CheckSizes() ?? CheckLog();
+        CheckAddresses() ?? CheckTls() ?? CheckProtocol() ?? CheckLabels() ?? CheckGroups() ?? CheckClients() ?? CheckSizes() ?? CheckLog()
+        ?? CheckBackups();
 
     private string? CheckAddresses()
     {

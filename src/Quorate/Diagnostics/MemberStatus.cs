@@ -132,6 +132,9 @@ public sealed record MemberStatus
     /// <summary>Gets the size of the default group's typed primitives and znodes, in bytes. <see cref="Groups"/> has the others.</summary>
     public long? DefaultGroupBytes { get; init; }
 
+    /// <summary>Gets why this member's last scheduled backup failed, or <see langword="null"/> if it did not fail.</summary>
+    public string? BackupFailure { get; init; }
+
     /// <summary>Gets the durability level: <c>disk</c>, <c>mapped</c> or <c>memory</c>.</summary>
     public required string Storage { get; init; }
 

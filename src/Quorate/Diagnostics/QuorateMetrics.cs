@@ -101,6 +101,7 @@ public sealed class QuorateMetrics : IDisposable
             if (definition.IsCounter) _meter.CreateObservableCounter(definition.Name, Measure, unit, definition.Description);
             else _meter.CreateObservableGauge(definition.Name, Measure, unit, definition.Description);
         }
+        Backups.BackupMetrics.AddTo(_meter, member, tag);
         _meter.CreateObservableGauge(LevelMetric.Name, () => new Measurement<int>(LevelMetric.Of(member), tag), null,
             LevelMetric.Description);
         AddLinks(member, tag);
@@ -145,6 +146,7 @@ public sealed class QuorateMetrics : IDisposable
         var text = new StringBuilder(4096);
         var (metrics, id) = (member.Metrics, member.Options.Id);
         PrometheusText.Add(text, s_metrics, metrics, id);
+        if (member.Backups is { } backups) PrometheusText.Add(text, Backups.BackupMetrics.Table, backups, id);
         LevelMetric.AddTo(text, member);
         metrics.Links.AddTo(text, id);
         var runner = MemberRunner.Of(member);

@@ -77,6 +77,9 @@ public sealed partial class QuorateMember : IServed
         set => _runner.Http = value;
     }
 
+    /// <summary>Gets the schedule of backups, or null if there is none or the member has not started.</summary>
+    internal Backups.BackupSchedule? Backups { get; private set; }
+
     internal LifecycleLog Lifecycle => _runner.Lifecycle;
 
     /// <summary>Gets the bound HOST:PORT of the client port, or an empty string before the member has started.</summary>
@@ -122,6 +125,7 @@ public sealed partial class QuorateMember : IServed
         {
             _runner.Start(members.Count, peer, hasClientPort: true);
             _isStarted = true;
+            if (Options.BackupDirectory.Length > 0) Backups = new Backups.BackupSchedule(this);
         }
         catch
         {
@@ -284,6 +288,7 @@ public sealed partial class QuorateMember : IServed
     public async Task StopAsync()
     {
         await _runner.StopAsync().ConfigureAwait(false);
+        if (Backups is not null) await Backups.Completion.ConfigureAwait(false);
         if (_audit is not null) await _audit.EndAsync().ConfigureAwait(false);
     }
 
@@ -348,7 +353,7 @@ public sealed partial class QuorateMember : IServed
             Version = QuorateVersion.Text, Time = MemberViews.TimeOf(_clock.Now.WallMillis), Members = MemberViews.Of(member, Http),
             Groups = GroupViews.Of(member, health), WaitingFor = member.Health.Readiness.WaitingFor,
             ClusterMayFail = health.MayFail, SafeToStop = health.IsSafeToStop, WhyNotSafeToStop = health.UnsafeToStopReason,
-            MemoryWarnings = [.. member.Memory.Warnings()],
+            MemoryWarnings = [.. member.Memory.Warnings()], BackupFailure = Backups?.Failure,
             WithoutVote = [.. health.WithoutVote.Select(static id => (int)id.Value)],
         };
     }

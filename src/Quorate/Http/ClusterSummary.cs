@@ -71,6 +71,7 @@ internal static class ClusterSummary
         foreach (var m in s.Members)
             if (m is { Linked: true, Lags: true, Behind: { } behind }) yield return $"member {Text(m.Id)} is {Text(behind)} entries behind";
         if (s.Damaged > 0) yield return $"{Text(s.Damaged)} entries of this member's log are damaged, and are being repaired";
+        if (s.BackupFailure is { } backup) yield return $"the last scheduled backup of member {Text(s.Id)} failed: {backup}";
         foreach (int id in s.WithoutVote) yield return $"member {Text(id)} has not regained its vote";
         if (s.WaitingFor.Length > 0) yield return $"this member is not ready: it is waiting for {s.WaitingFor}";
         string[] groups = [.. s.Groups.Select(ProblemOf).OfType<string>()];

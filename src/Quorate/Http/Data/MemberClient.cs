@@ -43,7 +43,7 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
     public ValueTask DisposeAsync() => _client?.DisposeAsync() ?? default;
 
     /// <summary>Replaces a wildcard listen address with the loopback address.</summary>
-    private static string ToConnectAddress(string bound) => Address.Parse(bound, out _) switch
+    public static string ToConnectAddress(string bound) => Address.Parse(bound, out _) switch
     {
         { Host: "0.0.0.0" } all => (all with { Host = "127.0.0.1" }).ToString(),
         { Host: "::" } all => (all with { Host = "::1" }).ToString(),

@@ -1,0 +1,109 @@
+using Quorate.Hosting;
+using Quorate.Shell;
+
+namespace Quorate.Backups;
+
+/// <summary>
+/// Takes a member's scheduled backups, off the event loop, until the member stops. Its only persistent state is the names of its files, so
+/// it depends on no leader and continues after a restart. The properties are thread-safe.
+/// </summary>
+internal sealed class BackupSchedule
+{
+    /// <summary>Members that start together take their first backups at this many different times.</summary>
+    private const int Slots = 8;
+
+    private static readonly TimeSpan s_maxRetry = TimeSpan.FromMinutes(1), s_maxSpread = TimeSpan.FromMinutes(2);
+
+    private readonly QuorateMember _member;
+    private readonly DateTimeOffset _started = DateTimeOffset.UtcNow;
+    private volatile Outcomes _outcomes = new(null, 0, null);
+
+    public BackupSchedule(QuorateMember member)
+    {
+        _member = member;
+        Completion = Task.Run(RunUntilEndedAsync);
+    }
+
+    private sealed record Outcomes(DateTimeOffset? Newest, long Failures, string? Failure);
+
+    /// <summary>Gets a task that completes when the member has stopped and no file is open.</summary>
+    public Task Completion { get; }
+
+    public TimeSpan Interval => TimeSpan.FromMilliseconds(_member.Options.BackupIntervalMs);
+
+    /// <summary>Gets the age of the newest backup. If all attempts have failed it is huge, so that restarts cannot hide that.</summary>
+    public TimeSpan Age => DateTimeOffset.UtcNow - (_outcomes.Newest ?? (Failures > 0 ? DateTimeOffset.UnixEpoch : _started));
+
+    public long Failures => _outcomes.Failures;
+
+    /// <summary>Gets why the last attempt failed, or null if it did not.</summary>
+    public string? Failure => _outcomes.Failure;
+
+    private async Task RunUntilEndedAsync()
+    {
+        if (await Task.WhenAny(_member.Ended, MemberRunner.Of(_member).Ready).ConfigureAwait(false) == _member.Ended) return;
+        using var stop = new CancellationTokenSource();
+        var running = RunAsync(stop.Token);
+        await _member.Ended.ConfigureAwait(false);
+        await stop.CancelAsync().ConfigureAwait(false);
+        await running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing); // it ends only by this cancellation
+    }
+
+    private async Task RunAsync(CancellationToken stop)
+    {
+        BackupFolder? folder = null;
+        for (TimeSpan pause; ; await Task.Delay(pause, stop).ConfigureAwait(false))
+        {
+            try
+            {
+                if (folder is null) (folder, pause) = await ResumeAsync(stop).ConfigureAwait(false);
+                else pause = await TakeAsync(folder, stop).ConfigureAwait(false);
+            }
+            catch (Exception failure) when (!stop.IsCancellationRequested)
+            {
+                _outcomes = _outcomes with { Failures = Failures + 1, Failure = failure.Message.ReplaceLineEndings(" ").TrimEnd('.') };
+                pause = AtMostInterval(s_maxRetry);
+                Log(LogEvent.BackupFailed, 3, $"the scheduled backup failed: {Failure}. Retrying in {(int)pause.TotalSeconds} s");
+            }
+        }
+    }
+
+    /// <summary>Finds the backups of earlier runs, and the time until the next one is due.</summary>
+    private async Task<(BackupFolder, TimeSpan)> ResumeAsync(CancellationToken stop)
+    {
+        var options = _member.Options;
+        ulong cluster = await _member.QueryAsync(static member => member.ClusterId, stop).ConfigureAwait(false);
+        var folder = new BackupFolder(Path.GetFullPath(options.BackupDirectory), cluster, options.Id);
+        if (folder.TimesUpTo(DateTimeOffset.UtcNow) is [var newest, ..]) _outcomes = _outcomes with { Newest = newest };
+        folder.Prepare();
+        bool isDue = _outcomes.Newest is null || Age >= Interval;
+        return (folder, isDue ? AtMostInterval(s_maxSpread) * ((options.Id - 1) % Slots) / Slots : AtMostInterval(Interval - Age));
+    }
+
+    /// <summary>Takes one backup, and returns the time until the next one is due.</summary>
+    private async Task<TimeSpan> TakeAsync(BackupFolder folder, CancellationToken stop)
+    {
+        var time = DateTimeOffset.UtcNow;
+        folder.Prepare();
+        var result = await new MemberBackup(_member).WriteAsync(folder.PathOf(time), stop).ConfigureAwait(false);
+        _outcomes = _outcomes with { Newest = time, Failure = null };
+        Log(LogEvent.BackupWritten, 1, $"wrote the scheduled backup {folder.PathOf(time)} ({result.Bytes} bytes)");
+        foreach (int id in result.MissingGossipMembers)
+            Log(LogEvent.BackupFailed, 2, $"member {id} could not be read, so gossip writes that only it had are not in the backup");
+        try
+        {
+            folder.Prune(time, _member.Options.BackupRetention);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // An early retry would only fill the directory faster.
+            Log(LogEvent.BackupFailed, 2, $"old scheduled backups cannot be deleted: {failure.Message}");
+        }
+        return AtMostInterval(Interval - Age);
+    }
+
+    /// <summary>Limits a pause to the range from zero to the interval, whatever the wall clock has done.</summary>
+    private TimeSpan AtMostInterval(TimeSpan pause) => TimeSpan.FromTicks(Math.Clamp(pause.Ticks, 0, Interval.Ticks));
+
+    private void Log(LogEvent kind, int level, string text) => MemberRunner.Of(_member).EventLog.Log(kind, level, text);
+}

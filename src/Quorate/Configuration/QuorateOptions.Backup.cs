@@ -1,0 +1,24 @@
+using Quorate.Runtime;
+
+namespace Quorate;
+
+public sealed partial class QuorateOptions
+{
+    /// <summary>Gets or sets the directory to which this member writes scheduled backups of the whole cluster.</summary>
+    /// <remarks>The default, an empty string, disables scheduled backups at this member.</remarks>
+    public string BackupDirectory { get; set; } = "";
+
+    /// <summary>Gets or sets the time between scheduled backups, in milliseconds. The default is one hour.</summary>
+    public int BackupIntervalMs { get; set; } = 3_600_000;
+
+    /// <summary>Gets or sets the number of scheduled backups that this member keeps. The default is 24.</summary>
+    public int BackupRetention { get; set; } = 24;
+
+    private string? CheckBackups()
+    {
+        if (BackupIntervalMs < 1_000) return InvalidValue("backupIntervalMs", BackupIntervalMs, "at least 1000 milliseconds, such as 6h");
+        if (BackupRetention < 1) return InvalidValue("backupRetention", BackupRetention, "1 or more");
+        return BackupDirectory.Length > 0 && (IsRingAlone || !GroupProtocol.Names.Contains(Protocol))
+            ? InvalidValue("backupDirectory", BackupDirectory, "empty, because only members with a client port support backups") : null;
+    }
+}

@@ -1,0 +1,91 @@
+using Quorate.Backups;
+using Quorate.Shell;
+
+namespace Quorate.Cli.Tests.Restore;
+
+public sealed class BackupScheduleTests
+{
+    [Fact]
+    public void Retention_deletes_only_the_oldest_files_of_this_member_and_cluster()
+    {
+        using var directory = new TemporaryDirectory();
+        var (own, now) = (new BackupFolder(directory.Path, 5, 1), DateTimeOffset.UtcNow);
+        var old = now.AddDays(-2);
+        string[] kept =
+        [
+            own.PathOf(now), own.PathOf(now.AddDays(-1)), own.PathOf(now.AddDays(1)), own.PathOf(old) + ".saved",
+            new BackupFolder(directory.Path, 6, 1).PathOf(old), new BackupFolder(directory.Path, 5, 11).PathOf(old),
+            new BackupFolder(directory.Path, 5, 2).PathOf(now) + ".1.partial",
+        ];
+        foreach (string path in kept.Append(own.PathOf(old)).Append(own.PathOf(old) + ".1.partial")) File.WriteAllText(path, "");
+        own.Prepare();
+        own.Prune(now, keep: 2);
+        Assert.Equivalent(kept, Directory.GetFiles(directory.Path), strict: true);
+    }
+
+    [Fact]
+    public void The_settings_are_checked()
+    {
+        Assert.Null(new QuorateOptions { BackupDirectory = "b", BackupIntervalMs = 1_000, BackupRetention = 1 }.Check());
+        Assert.StartsWith("backupIntervalMs", new QuorateOptions { BackupIntervalMs = 999 }.Check());
+        Assert.StartsWith("backupRetention", new QuorateOptions { BackupRetention = 0 }.Check());
+        Assert.StartsWith("backupDirectory", new QuorateOptions { BackupDirectory = "b", Protocol = "caspaxos" }.Check());
+    }
+
+    [Fact]
+    [Trait("Tier", "Slow")]
+    public async Task A_failure_is_reported_until_a_backup_succeeds_and_a_restart_finds_that_backup()
+    {
+        await using var members = new TestMembers();
+        var options = members.Options("data");
+        (options.BackupDirectory, options.BackupIntervalMs, options.BackupRetention) = (members.PathOf("backups"), 1_000, 1);
+        File.WriteAllText(options.BackupDirectory, "a file is in the way");
+        var member = members.Start(options);
+        await members.UntilAsync(() => member.Backups!.Failures > 0);
+        Assert.Contains("scheduled backup of member 1 failed", (await member.StatusAsync()).Summary);
+        Assert.Matches("""quorate_backup_age_seconds{id="1"} \d{10}""", QuorateMetrics.Prometheus(member));
+        Assert.Matches("""quorate_backup_failures_total{id="1"} [1-9]""", QuorateMetrics.Prometheus(member));
+        Assert.Contains("""quorate_backup_interval_seconds{id="1"} 1""", QuorateMetrics.Prometheus(member));
+        File.Delete(options.BackupDirectory);
+        await members.UntilAsync(() => Written(members) >= 2);
+        Assert.Null((await member.StatusAsync()).BackupFailure);
+        await member.StopAsync();
+        string file = Assert.Single(Directory.GetFiles(options.BackupDirectory));
+        if (!OperatingSystem.IsWindows()) Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file));
+        using (var stream = File.OpenRead(file))
+        {
+            var header = BackupContents.Verify(stream).Header;
+            File.Copy(file, new BackupFolder(options.BackupDirectory, header.ClusterId, 1).PathOf(header.Time.AddMinutes(-30)));
+        }
+        File.Delete(file);
+        options.BackupIntervalMs = 3_600_000;
+        var restarted = members.Start(options);
+        await members.UntilAsync(() => restarted.Backups!.Age.TotalMinutes is >= 30 and < 60);
+    }
+
+    [Fact]
+    [Trait("Tier", "Slow")]
+    public async Task Backups_use_TLS_with_users_and_continue_without_the_leader()
+    {
+        using var authority = new Authority();
+        await using var members = new TestMembers();
+        string list = TestMembers.ListOf(1, 2, 3), users = members.PathOf("users");
+        Assert.Equal(0, Command.Run("user", "add", "reader", "--file", users, "--certificate", "--read", "a").Code);
+        var started = Enumerable.Range(1, 3).Select(id =>
+        {
+            var options = members.Options($"data{id}", id, list);
+            (options.TlsCertificate, options.TlsAuthority) = (authority.Give($"CN=member{id}"), authority.File);
+            (options.SecureClientPort, options.TlsMembers, options.Users) = ("127.0.0.1:0", "true", users);
+            (options.BackupDirectory, options.BackupIntervalMs) = (members.PathOf("backups"), 1_000);
+            return members.Start(options);
+        }).ToArray();
+        await members.UntilAsync(() => Written(members) >= 3);
+        Assert.DoesNotContain(members.Lines, static line => line.Contains("backup failed", StringComparison.Ordinal));
+        await started[Math.Max(0, started[0].Leader - 1)].StopAsync();
+        int before = Written(members);
+        await members.UntilAsync(() => Written(members) >= before + 3);
+    }
+
+    private static int Written(TestMembers members) =>
+        members.Lines.Count(static line => line.Contains("wrote the scheduled backup", StringComparison.Ordinal));
+}
