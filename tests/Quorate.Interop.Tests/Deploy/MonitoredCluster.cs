@@ -66,6 +66,7 @@ public sealed class MonitoredCluster : IDisposable
             member.More =
             [
                 "--tls-certificate", Authority.Give($"member{member.Id}"), "--tls-authority", Authority.File, "--tls-members", "true",
+                "--set", "snapshotDueBytes=1MiB", "--set", "backupDirectory=" + Path.Combine(member.Directory, "backups"),
             ];
             member.Start();
         }

@@ -95,6 +95,8 @@ public sealed class MonitoringTests(MonitoredCluster cluster) : IClassFixture<Mo
             string status = Run(Mode.Quorate, "status", "--http", cluster.HttpOf(i));
             Assert.Matches("data .* 4 MB, 2 MB of it in the default group", status);
             Assert.Matches("solo .* 2 MB", status);
+            WaitFor(() => cluster.Metric(i, "quorate_snapshots_written_total") > 0
+                && cluster.Metric(i, "quorate_snapshots_size_bytes") > 500_000, "a snapshot of the data is counted");
         }
     }
 
