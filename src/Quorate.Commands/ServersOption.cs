@@ -4,23 +4,22 @@ using Quorate.Client;
 namespace Quorate.Commands;
 
 /// <summary>The option <c>--servers</c>, which defaults to an environment variable. Its value is a connection string.</summary>
-internal sealed class ServersOption : Option<string?>
+internal sealed class ServersOption : Option<string>
 {
-    private const string Local = "127.0.0.1:2181";
-
     // The variable is not the option's default value, because the help would print a password in it.
     public ServersOption() : base("--servers")
     {
         HelpName = "HOST:PORT,...";
-        Description = $"Client addresses of the members; default: {EnvironmentSettings.Servers}, or {Local}";
+        Description = $"Client addresses of the members; {EnvironmentSettings.Servers} replaces the default";
+        DefaultValueFactory = static _ => "127.0.0.1:2181";
     }
 
     public static string? Variable =>
         Environment.GetEnvironmentVariable(EnvironmentSettings.Servers) is var value && !string.IsNullOrWhiteSpace(value) ? value : null;
 
-    public bool IsGiven(ParseResult parsed) => parsed.GetValue(this) is not null;
+    public bool IsGiven(ParseResult parsed) => parsed.GetResult(this) is { Implicit: false };
 
-    public string Of(ParseResult parsed) => parsed.GetValue(this) ?? Variable ?? Local;
+    public string Of(ParseResult parsed) => (IsGiven(parsed) ? null : Variable) ?? parsed.GetValue(this)!;
 
     /// <summary>Creates the error for an invalid value, which names the source of that value.</summary>
     public CommandException Invalid(ParseResult parsed, string reason) =>

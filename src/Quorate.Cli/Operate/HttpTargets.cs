@@ -29,10 +29,11 @@ internal sealed class HttpCommandOptions
     private readonly ServersOption _servers = new()
     {
         Description = $"Client addresses of one or more members, which report their HTTP addresses; default: {EnvironmentSettings.Servers}",
+        DefaultValueFactory = null,
     };
 
-    private readonly Option<string?> _http = Flag.Optional<string?>("--http", "HOST:PORT[/PREFIX],...",
-        $"HTTP addresses of one or more members, instead of --servers; default without --servers: 127.0.0.1:{DefaultPort}");
+    private readonly Option<string> _http = Flag.WithDefault("--http", "HOST:PORT[/PREFIX],...", $"127.0.0.1:{DefaultPort}",
+        "HTTP addresses of one or more members, instead of --servers");
 
     private readonly Option<string[]> _header = Flag.Repeated("--header", "NAME:VALUE",
         "Header to send with each request, for example for authorization");
@@ -58,8 +59,8 @@ internal sealed class HttpCommandOptions
         var tls = _tls.Of(parsed);
         var settings = new HttpTargets([], [.. (parsed.GetValue(_header) ?? []).Select(Header)], tls ?? new());
         var shell = _servers.IsGiven(parsed) ? null : Shell;
-        string? http = parsed.GetValue(_http) ?? shell?.Http;
-        if (shell is null && !_servers.IsGiven(parsed) && ServersOption.Variable is null) http ??= $"127.0.0.1:{DefaultPort}";
+        bool hasServers = shell is not null || _servers.IsGiven(parsed) || ServersOption.Variable is not null;
+        string? http = parsed.GetResult(_http) is { Implicit: false } || !hasServers ? parsed.GetValue(_http) : shell?.Http;
         if (http is not null) return settings with { Addresses = MemberHttpClient.Parse(http) };
         var cluster = shell?.Cluster ?? _servers.Parse(parsed, _tls);
         settings = settings with { Tls = tls ?? cluster.Tls ?? new() };
