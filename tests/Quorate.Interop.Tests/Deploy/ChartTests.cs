@@ -71,6 +71,23 @@ public sealed class ChartTests
             containers.TryExec(Containers.Outsider, "quorate", "status", "--servers", $"{pods[0].Host}:{port}").Text;
     }
 
+    [InteropFact(Needs.Quorate | Needs.Helm | Needs.Namespaces)]
+    public void A_backup_is_restored_in_maintenance_mode()
+    {
+        var pods = new Chart("--set", "settings.tickTime=200,settings.minSessionTimeout=2s").Pods;
+        var idle = new Chart("--set", "maintenance=true").Pods;
+        using var containers = new Containers(pods);
+        containers.Start(pods);
+        containers.Exec(pods[1], "quorate", "map", "put", "colors", "sky", "blue");
+        containers.Exec(pods[0], "sh", "-c", "quorate backup - >/var/lib/quorate/saved");
+        foreach (var pod in pods) containers.Stop(pod);
+        foreach (var pod in idle) containers.Exec(pod, "rm", "-r", "/var/lib/quorate/data");
+
+        containers.Exec(idle[0], "sh", "-c", "quorate restore - --data /var/lib/quorate/data </var/lib/quorate/saved");
+        containers.Start(pods);
+        Assert.Equal("blue", containers.Exec(pods[2], "quorate", "map", "get", "colors", "sky"));
+    }
+
     private static (int Code, string Out, string Err) Run(params string[] command) =>
         Child.Run(Path.Combine(Mode.Scratch, "chart"), command, 60);
 }
