@@ -117,7 +117,7 @@ public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposabl
     /// <param name="progress">Receives progress reports, unless it is <see langword="null"/>.</param>
     /// <param name="cancellationToken">A token that cancels the call.</param>
     /// <returns>A description of the backup.</returns>
-    /// <exception cref="QuorateNotAllowedException">The user may not read all names and manage all groups.</exception>
+    /// <exception cref="QuorateNotAllowedException">The user is not an administrator, or may not read all names.</exception>
     /// <exception cref="QuorateUnavailableException">A partition stayed unavailable, or the backup could not start again.</exception>
     public virtual Task<QuorateBackupResult> BackupAsync(
         Stream destination, IProgress<QuorateBackupProgress>? progress = null, CancellationToken cancellationToken = default) =>

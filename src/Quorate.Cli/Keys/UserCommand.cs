@@ -24,7 +24,7 @@ internal static class UserCommand
             (Right.Read, new("--read") { Description = "Name prefixes that the user may read; * for all" }),
             (Right.Write, new("--write") { Description = "Name prefixes that the user may write; * for all, which implies --manage '*'" }),
             (Right.Hold, new("--hold") { Description = "Name prefixes of locks, elections and semaphores that the user may acquire" }),
-            (Right.Manage, new("--manage") { Description = "Name prefixes of groups that the user may create, change and delete" }),
+            (Right.Manage, new("--manage") { Description = "Name prefixes of groups that the user may manage; * makes an administrator" }),
         };
         var command = new Command("add",
             "Add or replace a user. The password is read from the first line of standard input. Members reload the file automatically.")

@@ -1,6 +1,6 @@
 namespace Quorate;
 
-/// <summary>Lists and ends the sessions of all clients, and breaks locks. It requires the permission to manage all groups.</summary>
+/// <summary>Lists and ends the sessions of all clients, and breaks locks. The user must be an administrator.</summary>
 /// <remarks>A client has one session in each partition that it uses.</remarks>
 public abstract class QuorateSessions
 {

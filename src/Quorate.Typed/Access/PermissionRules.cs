@@ -56,15 +56,14 @@ internal static class PermissionRules
             Permission.Read => Unless(rights, Right.Read, "read", request),
             Permission.Write => Unless(rights, Right.Write, "write", request) ?? MissingForSum(rights, request),
             Permission.Hold => Unless(rights, Right.Hold, "hold", request),
-            Permission.Manage when request.Kind == PrimitiveKind.Own => rights.Allows(Right.Manage, []) ? null : "manage all groups",
-            Permission.Manage when request.Kind == PrimitiveKind.Sessions =>
-                rights.Allows(Right.Manage, []) ? null : "manage all groups, which is required to see or end sessions",
             Permission.Manage => Unless(rights, Right.Manage, "manage", request),
             Permission.ReadOrHold => Unless(rights, Right.Read | Right.Hold, "read", request),
             Permission.ReadOrWrite => Unless(rights, Right.Read | Right.Write, "read or write", request),
             Permission.ReadAndWrite => Unless(rights, Right.Write, "write", request) ?? Unless(rights, Right.Read, "read", request),
-            Permission.ReadAndManageAll => rights.Allows(Right.Read, []) && rights.Allows(Right.Manage, []) ? null
-                : "read all names and manage all groups",
+            Permission.Administer or Permission.AdministerAndReadAll when !rights.Allows(Right.Administer, []) =>
+                "administer the cluster (--manage '*')",
+            Permission.Administer => null,
+            Permission.AdministerAndReadAll => rights.Allows(Right.Read, []) ? null : "read all names (--read '*')",
             Permission.SomeData => rights.UsesSomeData ? null
                 : "read or write any name, which a transaction requires if it has an id or spans partitions",
             Permission.ByTopicRole => Missing(rights, request, RoleOf(request) == TopicRole.Answerer ? Permission.Write : Permission.Read),

@@ -13,6 +13,9 @@ internal enum Right : byte
 
     /// <summary>Creating, changing and deleting groups. The prefix applies to the group's name.</summary>
     Manage = 8,
+
+    /// <summary>Operations that bypass prefixes, ACLs or other clients' locks. Only an explicit <c>manage=*</c> grants them.</summary>
+    Administer = 16,
 }
 
 /// <summary>The permissions of one user, by UTF-8 prefix. Permissions of several matching prefixes add up.</summary>
@@ -20,11 +23,9 @@ internal sealed class UserRights
 {
     private readonly (byte[] Prefix, Right Right)[] _granted;
 
-    /// <summary>Creates the set. Write permission on every name includes managing every group.</summary>
     public UserRights(IEnumerable<(byte[] Prefix, Right Right)> given)
     {
-        _granted = [.. given.Select(static g => g.Prefix.Length == 0 && Has(g.Right, Right.Write) ? (g.Prefix, g.Right | Right.Manage)
-            : g)];
+        _granted = [.. given.Select(static g => g.Prefix.Length == 0 ? (g.Prefix, g.Right | ImpliedOnAllNames(g.Right)) : g)];
         WritesSomething = Array.Exists(_granted, static g => Has(g.Right, Right.Write));
         UsesSomeData = Array.Exists(_granted, static g => Has(g.Right, Right.Read | Right.Write));
         WritesUnreadNames = Array.Exists(_granted, g => Has(g.Right, Right.Write) && !Allows(Right.Read, g.Prefix));
@@ -34,7 +35,7 @@ internal sealed class UserRights
 
     public static UserRights None { get; } = new([]);
 
-    public static UserRights All { get; } = new([([], Right.Read | Right.Write | Right.Hold)]);
+    public static UserRights All { get; } = new([([], Right.Read | Right.Write | Right.Hold | Right.Manage)]);
 
     public bool WritesSomething { get; }
 
@@ -52,6 +53,10 @@ internal sealed class UserRights
 
     /// <summary>Checks whether these permissions allow everything that <paramref name="other"/> allows.</summary>
     public bool Includes(UserRights other) => Array.TrueForAll(other._granted, g => (Of(g.Prefix) & g.Right) == g.Right);
+
+    /// <summary>A writer of all names manages all groups, as in earlier releases, but that does not make it an administrator.</summary>
+    private static Right ImpliedOnAllNames(Right given) =>
+        Has(given, Right.Manage) ? Right.Administer : Has(given, Right.Write) ? Right.Manage : Right.None;
 
     private static bool Has(Right rights, Right anyOf) => (rights & anyOf) != 0;
 

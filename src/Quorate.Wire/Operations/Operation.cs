@@ -50,8 +50,11 @@ internal enum Permission : byte
     /// <summary>A client that may take from a queue or arrive at a barrier must see it in order to wait.</summary>
     ReadOrWrite,
 
-    /// <summary>Reading every name and managing every group. A backup needs both, because it also bypasses znode ACLs.</summary>
-    ReadAndManageAll,
+    /// <summary>Seeing and ending sessions, and bypassing the function of a custom primitive.</summary>
+    Administer,
+
+    /// <summary>A backup, which reads every name, and also bypasses znode ACLs.</summary>
+    AdministerAndReadAll,
 
     /// <summary>A write whose answer is the stored value.</summary>
     ReadAndWrite,

@@ -72,7 +72,7 @@ internal static class OperationTable
             Of(Peers, PeerRecord.Kind);
             Of(Messages, MessageLimits.Kind);
             Gossip();
-            _rows.Add(new(RequestPath.Backup, default, (byte)BackupFrame.Hello, "backup", Permission.ReadAndManageAll, default, None));
+            _rows.Add(new(RequestPath.Backup, default, (byte)BackupFrame.Hello, "backup", Permission.AdministerAndReadAll, default, None));
             HttpMonitoring();
             HttpData();
             HttpAdministration();
@@ -97,15 +97,15 @@ internal static class OperationTable
 
         private void Sessions()
         {
-            Command((byte)SessionOperation.End, "end", Permission.Manage, CapacityNeed.None);
-            Command((byte)SessionOperation.Break, "break", Permission.Manage, CapacityNeed.None);
-            Ask((byte)SessionOperation.List, "list", Permission.Manage);
-            Ask((byte)SessionOperation.Resources, "resources", Permission.Manage);
-            Ask((byte)SessionOperation.Clients, "clients", Permission.Manage);
-            Ask((byte)SessionOperation.Holders, "holders", Permission.Manage);
-            Http("/api/sessions", Permission.Manage, ServesData, HttpVerb.Get, HttpVerb.Head);
-            Http("/api/sessions/{**key}", Permission.Manage, ServesData, HttpVerb.Get, HttpVerb.Head, HttpVerb.Delete);
-            Http("/api/break/{**key}", Permission.Manage, ServesData, HttpVerb.Get, HttpVerb.Head, HttpVerb.Post);
+            Command((byte)SessionOperation.End, "end", Permission.Administer, CapacityNeed.None);
+            Command((byte)SessionOperation.Break, "break", Permission.Administer, CapacityNeed.None);
+            Ask((byte)SessionOperation.List, "list", Permission.Administer);
+            Ask((byte)SessionOperation.Resources, "resources", Permission.Administer);
+            Ask((byte)SessionOperation.Clients, "clients", Permission.Administer);
+            Ask((byte)SessionOperation.Holders, "holders", Permission.Administer);
+            Http("/api/sessions", Permission.Administer, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http("/api/sessions/{**key}", Permission.Administer, ServesData, HttpVerb.Get, HttpVerb.Head, HttpVerb.Delete);
+            Http("/api/break/{**key}", Permission.Administer, ServesData, HttpVerb.Get, HttpVerb.Head, HttpVerb.Post);
         }
 
         private void Leases()
@@ -178,7 +178,7 @@ internal static class OperationTable
         /// <summary>Loading the rows of a custom primitive bypasses its function, which a writer cannot do otherwise.</summary>
         private void Exports()
         {
-            var permission = _kind == PrimitiveKind.Own ? Permission.Manage : Permission.Write;
+            var permission = _kind == PrimitiveKind.Own ? Permission.Administer : Permission.Write;
             Command((byte)ExportOperation.Load, "load", permission, CapacityNeed.Data);
             Ask((byte)ExportOperation.Export, "export", Permission.Read);
         }
@@ -209,7 +209,7 @@ internal static class OperationTable
         private void Custom()
         {
             Command((byte)CustomOperation.Ask, "ask", Permission.Write, CapacityNeed.Data, Fenced);
-            Command((byte)CustomOperation.Clear, "clear", Permission.Manage, CapacityNeed.None, Fenced); // it bypasses the function
+            Command((byte)CustomOperation.Clear, "clear", Permission.Administer, CapacityNeed.None, Fenced); // it bypasses the function
             Watch(Permission.Read);
         }
 

@@ -20,6 +20,8 @@ public class PermissionMatrixTests
         ["neighbor"] = ([(Elsewhere, Right.Read | Right.Write | Right.Hold | Right.Manage)], [Permission.SomeData]),
         ["writer-of-all"] = ([("", Right.Write)], [Permission.Write, Permission.ReadOrWrite, Permission.SomeData, Permission.Manage]),
         ["owner"] = ([("", Right.Read | Right.Write | Right.Hold)],
+            [.. Enum.GetValues<Permission>().Except([Permission.MemberOnly, Permission.Administer, Permission.AdministerAndReadAll])]),
+        ["administrator"] = ([("", Right.Read | Right.Write | Right.Hold | Right.Manage)],
             [.. Enum.GetValues<Permission>().Where(p => p != Permission.MemberOnly)]),
     };
 

@@ -16,7 +16,7 @@ public class BackupAccessTests
     public void A_backup_needs_read_and_manage_on_all_names_and_is_audited(string reads, string manages, bool isAllowed)
     {
         var stage = new GateStage();
-        stage.Users.With("ops", Proof.Password, (reads, Right.Read), (manages, Right.Manage));
+        stage.Users.With("ops", Proof.Password, (reads, Right.Read | Right.Write | Right.Hold), (manages, Right.Manage));
         var backup = Open(stage, "ops");
         Assert.Equal(isAllowed ? AnswerCode.Done : AnswerCode.NotAllowed, backup.Code);
         var line = Assert.Single(stage.Audit.Lines);
