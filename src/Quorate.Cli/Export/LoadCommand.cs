@@ -127,6 +127,7 @@ internal sealed class LoadCommand
     {
         try
         {
+            if (name != "-" && Directory.Exists(name)) throw new IOException("it is a directory");
             var input = name == "-" ? Console.OpenStandardInput() : File.OpenRead(name);
             if (input.CanSeek) return input;
             await using var pipe = input;

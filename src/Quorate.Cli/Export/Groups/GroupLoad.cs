@@ -31,6 +31,12 @@ internal sealed class GroupLoad(
 
     public async Task WriteAsync()
     {
+        // An empty write fails if a permission is missing or a member is too old. That must happen before anything is deleted.
+        if (_replaced.Count > 0 && !group.IsGossip)
+        {
+            foreach (var some in _primitives.Values.Chunk(ConcurrentPrimitives))
+                await Task.WhenAll(some.Select(one => group.WriteAsync(one, [])));
+        }
         foreach (var some in _replaced.Chunk(ConcurrentPrimitives)) await Task.WhenAll(some.Select(group.DeleteAsync));
         var batches = new EntryBatches(group);
         foreach (var (primitive, entry) in ReadEntries()) await batches.AddAsync(primitive, entry);

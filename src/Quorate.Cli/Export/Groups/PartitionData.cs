@@ -27,7 +27,7 @@ internal sealed class PartitionData : GroupData
 
     public override async Task WriteAsync(PrimitiveHeading primitive, List<ExportEntry> entries)
     {
-        var rows = RowsOf(primitive).ForKey(PlacedKeyOf(entries[0]));
+        var rows = RowsOf(primitive).ForKey(entries is [var first, ..] ? PlacedKeyOf(first) : default);
         var call = rows.Client.Calls.Begin(rows);
         call.Arguments.Ensure(sizeof(long) + sizeof(int) + entries.Sum(static entry => entry.Bytes));
         call.Arguments.Int64(primitive.Family.Code);
