@@ -18,7 +18,7 @@ internal sealed class ExportablePrimitive(IPrimitive inner) : IPrimitive
         {
             var entry = ExportEntry.Read(ref arguments);
             if (!IsValid(entry, rows.Kind)) return answer.Refuse("An entry has a time, number or error that is out of range.");
-            if (inner is WorkQueue) WorkQueue.Load(entry, rows);
+            if (inner is WorkQueue) QueueItems.Load(entry, rows);
             else if (inner is ListPrimitive) ListPrimitive.Append(entry.Value, rows);
             else LoadRow(entry, rows);
         }

@@ -20,6 +20,20 @@ internal static class QueueItems
         return id;
     }
 
+    /// <summary>Appends an item of an export under a new id. <see cref="WorkQueue.AssignLoaded"/> must follow the last one.</summary>
+    public static void Load(ExportEntry item, Rows rows)
+    {
+        var part = item.IsDeadLetter ? QueuePart.DeadLetters : QueuePart.Items;
+        long id = Create(item.Value, rows);
+        var head = HeadOf(part, rows);
+        head.Items++;
+        if (item.Attempts > 0 || item.RemainingMillis > 0) SetState(part, id, new ItemState { Attempts = item.Attempts }, rows);
+        if (item.Error.Length > 0) SetError(id, item.Error, rows);
+        if (item.RemainingMillis > 0) Delay(part, id, item.RemainingMillis, rows);
+        else MarkReady(ref head, part, id, rows);
+        SetHead(part, head, rows);
+    }
+
     public static void MarkReady(ref QueueHead head, QueuePart part, long id, Rows rows)
     {
         Span<byte> key = stackalloc byte[QueueKeys.NumberedBytes];

@@ -39,6 +39,13 @@ internal sealed partial class WorkQueue
         }
     }
 
+    /// <summary>Assigns the items of an <see cref="ExportOperation.Load"/> to waiting consumers.</summary>
+    public void AssignLoaded(Rows rows)
+    {
+        AssignItems(QueuePart.Items, rows);
+        AssignItems(QueuePart.DeadLetters, rows);
+    }
+
     /// <summary>Makes an item available to consumers, now or after a delay.</summary>
     private void MakeAvailable(ref QueueHead head, QueuePart part, long id, long delayMillis, Rows rows)
     {
