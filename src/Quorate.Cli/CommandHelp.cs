@@ -12,7 +12,8 @@ internal static class CommandHelp
         ("Run", ["serve", "dev", "settings"]),
         ("Data", ["list", "delete", "lock", "holder", "map", "counter", "queue", "gossip", "publish", "subscribe", "ring",
             "export", "load", "shell"]),
-        ("Operate", ["status", "members", "groups", "transfer-leadership", "user", "keys", "recover"]),
+        ("Operate", ["status", "members", "groups", "sessions", "break", "transfer-leadership", "user", "keys",
+            "backup", "restore", "recover"]),
         ("Test", ["bench", "sim", "explore", "chaos", "replay"]),
     ];
 

@@ -11,6 +11,7 @@ internal sealed partial class Member
     private RulesMonitor? _rules;
     private Health.HealthMonitor? _health;
     private MemoryMonitor? _memory;
+    private Groups.DecisionHold? _hold;
 
     private SessionMember Root => (SessionMember)_kind;
 
@@ -24,7 +25,7 @@ internal sealed partial class Member
     public Fencing.FenceLookups? Fences => Root.Fences;
 
     /// <summary>Gets the holds with which backups delay the decisions of transactions.</summary>
-    public Groups.DecisionHold Hold => field ??= new(this);
+    public Groups.DecisionHold Hold => _hold ??= new(this);
 
     /// <summary>Finds this member's replica of a partition. The root is partition 0.</summary>
     public Partition? FindPartition(int number) => Root.PartitionOf(number);

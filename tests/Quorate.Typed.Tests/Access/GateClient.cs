@@ -12,7 +12,7 @@ internal sealed class GateStage
 
     public GateStage(ServingLimits? limits = null, string release = "")
     {
-        Users.With(Admin, Proof.Password, ("", Right.Read | Right.Write | Right.Hold));
+        Users.With(Admin, Proof.Password, ("", Right.Read | Right.Write | Right.Hold | Right.Manage));
         Stage = new TypedStage(limits: limits, gate: new AccessGate(Users, Audit), release: release);
         var admin = Typed(Admin, host: "setup");
         Assert.Equal(AnswerCode.Done, admin.Command(PrimitiveKind.Groups, GroupRow.CatalogName, (byte)GroupOperation.Create, w =>

@@ -66,7 +66,7 @@ public class PermissionMatrixTests
     public void Each_operation_that_carries_a_fence_needs_the_permission_to_hold_its_lock(string fence, bool allowed)
     {
         var stage = new GateStage();
-        stage.Users.With("shop", Proof.Password, ("", Right.Read | Right.Write), ("a/", Right.Hold));
+        stage.Users.With("shop", Proof.Password, ("", Right.Read | Right.Write | Right.Manage), ("a/", Right.Hold));
         var shop = stage.Typed("shop");
         byte[] bare = Encoding.UTF8.GetBytes(fence), inGroup = [.. "a/group"u8, 0xFF, .. bare];
         foreach (byte[] name in new[] { bare, inGroup })

@@ -50,7 +50,7 @@ public class BackupAccessTests
     public void With_users_only_a_login_bypasses_ACLs(string user, bool isAllowed)
     {
         var stage = new GateStage();
-        stage.Users.With(IUsers.Anyone, Proof.None, ("", Right.Read | Right.Write));
+        stage.Users.With(IUsers.Anyone, Proof.None, ("", Right.Read | Right.Manage));
         ProtectRoot(stage.Stage[1]);
         Assert.Equal(isAllowed ? AnswerCode.Done : AnswerCode.NotAllowed, FreezeRoot(stage.Stage, Open(stage, user)));
     }

@@ -18,7 +18,8 @@ public class ClientFuzzTests
     public void Typed_frames(ulong seed)
     {
         var (stage, fields) = (new FuzzStage(1), new Fields(seed));
-        var rows = OperationTable.All.Where(static row => row.Path is RequestPath.Command or RequestPath.Ask or RequestPath.Watch).ToArray();
+        var rows = OperationTable.All.Where(static row => row.Path is RequestPath.Command or RequestPath.Ask or RequestPath.Watch)
+            .ToArray();
         var client = stage.ConnectTyped();
         int closed = 0, answered = 0;
         for (int number = 1; number <= 12_000; number++)
