@@ -43,6 +43,7 @@ internal static class Examples
         [
             "quorate backup cluster.qbak --servers 10.0.0.1:2181", "quorate backup - --user admin | gpg --encrypt -r ops > cluster.gpg",
         ],
+        "quorate bench backup" => ["quorate bench backup", "quorate bench backup --entries 100000 --partitions 256"],
         "quorate bench messages" => ["quorate bench messages", "quorate bench messages --clients 1000"],
         "quorate bench members" => ["quorate bench members", "quorate bench members --clients 1000"],
         "quorate groups" => ["quorate groups", "quorate groups create orders --partitions 8", "quorate map list stock --group orders"],

@@ -90,6 +90,9 @@ internal sealed class LocalBenchCluster : IBenchCluster
 
     public IReadOnlyList<Address> Servers { get; }
 
+    /// <summary>Gets the temporary directory, which is deleted with the cluster.</summary>
+    public string Folder => _cluster.Directory;
+
     public QuorateClient Connect() => QuorateClient.Create(string.Join(',', Servers));
 
     /// <summary>Returns each member's value of a metric. Members publish metrics ten times per second.</summary>

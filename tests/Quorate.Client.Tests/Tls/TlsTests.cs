@@ -49,6 +49,7 @@ public sealed class TlsTests : IAsyncLifetime, ILogger
         string large = new('x', 400_000);
         await map.SetAsync("k", large);
         Assert.Equal(large, (await map.GetAsync("k"))!.Value);
+        Assert.Equal(1, (await client.BackupAsync(Stream.Null)).Partitions);
     }
 
     [Fact]

@@ -1,0 +1,47 @@
+using System.IO.Compression;
+using System.Security.Cryptography;
+using Quorate.Client;
+
+namespace Quorate.Cli.Tests.Backup;
+
+/// <summary><see cref="QuorateClient.BackupAsync"/> against members in this process.</summary>
+public class BackupClientTests
+{
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_backup_that_loses_its_member_starts_again_only_if_the_stream_can_seek(bool canSeek)
+    {
+        await using var cluster = await QuorateInMemoryCluster.StartAsync();
+        await using var client = cluster.Connect(configure: static options => options.SessionTimeout = TimeSpan.FromSeconds(10));
+        for (int key = 0; key < 10; key++) await client.GetMap<int, byte[]>("m").SetAsync(key, RandomNumberGenerator.GetBytes(100_000));
+        using var output = new MemoryStream();
+        output.WriteByte(42);
+        await using var forwardOnly = new DeflateStream(Stream.Null, CompressionLevel.NoCompression);
+        var stop = new OnFirstProgress(() => Task.Run(() => cluster.StopAsync(cluster.Leader)).Wait());
+        if (!canSeek)
+        {
+            var failure = await Assert.ThrowsAsync<QuorateUnavailableException>(() => client.BackupAsync(forwardOnly, stop));
+            Assert.Contains("Discard the output", failure.Message);
+            return;
+        }
+        Assert.Equal((await client.BackupAsync(output, stop)).Bytes + 1, output.Length);
+        output.Position = 1;
+        int partitions = 0;
+        for (var reader = new BackupReader(output); reader.Read();) partitions += reader.Kind == BackupRecord.BeginPartition ? 1 : 0;
+        Assert.Equal(1, partitions);
+    }
+
+    [Fact]
+    public async Task A_cluster_whose_memory_is_full_can_be_backed_up()
+    {
+        using var member = new Typed.ServedMember("--set", "memoryBudget=1048576");
+        await using var client = QuorateClient.Create(member.Servers);
+        var full = await Assert.ThrowsAnyAsync<QuorateException>(async () =>
+        {
+            for (int key = 0; ; key++) await client.GetMap<int, byte[]>("m").SetAsync(key, RandomNumberGenerator.GetBytes(100_000));
+        });
+        Assert.Contains("memory", full.Message);
+        Assert.True((await client.BackupAsync(Stream.Null)).Bytes > 500_000);
+    }
+}
