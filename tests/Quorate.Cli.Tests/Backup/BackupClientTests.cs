@@ -35,13 +35,14 @@ public class BackupClientTests
     [Fact]
     public async Task A_cluster_whose_memory_is_full_can_be_backed_up()
     {
-        using var member = new Typed.ServedMember("--set", "memoryBudget=1048576");
+        using var member = new Typed.ServedMember("--set", "memoryBudget=4194304");
         await using var client = QuorateClient.Create(member.Servers);
+        int key = 0;
         var full = await Assert.ThrowsAnyAsync<QuorateException>(async () =>
         {
-            for (int key = 0; ; key++) await client.GetMap<int, byte[]>("m").SetAsync(key, RandomNumberGenerator.GetBytes(100_000));
+            for (; ; key++) await client.GetMap<int, byte[]>("m").SetAsync(key, RandomNumberGenerator.GetBytes(100_000));
         });
         Assert.Contains("memory", full.Message);
-        Assert.True((await client.BackupAsync(Stream.Null)).Bytes > 500_000);
+        Assert.InRange(key, 1, (await client.BackupAsync(Stream.Null)).Bytes / 100_000);
     }
 }

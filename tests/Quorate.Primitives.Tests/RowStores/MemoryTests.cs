@@ -85,6 +85,18 @@ public class MemoryTests
     }
 
     [Fact]
+    public void Only_a_restore_abandons_the_frozen_state_of_a_backup()
+    {
+        var machine = new PartitionStateMachine();
+        var frozen = new FrozenState(machine.Tree, machine.Store, new ByteWriter());
+        machine.BeginSnapshot(new ByteWriter());
+        machine.AbandonSnapshot();
+        Assert.False(frozen.IsAbandoned);
+        machine.BeginRestore();
+        Assert.True(frozen.IsAbandoned);
+    }
+
+    [Fact]
     public void No_row_is_renumbered_while_a_snapshot_is_written()
     {
         var partition = new Partition();
