@@ -19,7 +19,8 @@ public class BackupSimulationTests(Xunit.Abstractions.ITestOutputHelper output)
         string[] protocols = ["raft", "zab", "multi-paxos"];
         for (ulong seed = 16; seed < 19; seed++)
         {
-            var world = new ServedWorld(seed, new SimOptions { World = WorldKind.Groups, Protocol = protocols[seed % 3] });
+            var options = new SimOptions { World = WorldKind.Groups, Protocol = protocols[seed % 3], FaultMicros = 12_000_000 };
+            var world = new ServedWorld(seed, options);
             users.AddRange(new BackupUser(world, seed), new BackupUser(world, ~seed));
             world.Run();
         }
@@ -51,11 +52,11 @@ public class BackupSimulationTests(Xunit.Abstractions.ITestOutputHelper output)
             if (_attempt is null)
             {
                 if (!_world.Loaded) return _giveUpAt == 0 ? now.Micros + 50_000 : Instant.Never;
-                (_attempt, _giveUpAt) = (Attempt().GetEnumerator(), now.Micros + 1_000_000);
+                (_attempt, _giveUpAt) = (Attempt().GetEnumerator(), now.Micros + 400_000);
                 _attempt.MoveNext();
             }
             if (_attempt.Current.IsWaiting && now.Micros < _giveUpAt) return _giveUpAt;
-            if (_random.Chance(0.1)) PausedUntil = Micros + _random.Between(1_000, 100_000);
+            if (_random.Chance(0.15)) PausedUntil = Micros + _random.Between(1_000, 100_000);
             if (_attempt.Current.Code == AnswerCode.Done && _attempt.MoveNext()) return _giveUpAt;
             foreach (var link in _links.Where(static link => !link.IsClosed)) link.Connection.Abort();
             _links.Clear();
