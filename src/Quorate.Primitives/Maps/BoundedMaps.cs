@@ -1,5 +1,3 @@
-using Quorate.Wire;
-
 namespace Quorate.Primitives.Maps;
 
 /// <summary>Evicts entries so that a write keeps its map within a size limit (primitives.md §17).</summary>

@@ -45,7 +45,7 @@ internal sealed partial class RowStore
     {
         long version = (long)epoch << 32;
         Span<byte> value = stackalloc byte[sizeof(uint)];
-        BinaryPrimitives.WriteUInt32LittleEndian(value, epoch);
+        BinaryPrimitives.WriteUInt32LittleEndian(value, _view.IdFloor.EpochAfterRecovery(epoch));
         if (!WasUsed) Insert(RowKeys.WasUsed, default, version, version, 0, RowFlags.None);
         if (_rows.Find(RowKeys.RecoveredEpoch) is not 0 and var earlier) Remove(earlier, version);
         Insert(RowKeys.RecoveredEpoch, value, version, version, 0, RowFlags.None);

@@ -17,7 +17,7 @@ internal sealed class RecoveryHoldBack(SessionContext context, MemberStreams str
         if (context.Table.HoldBack is not { } holdBack) return true;
         if (_logged) return false;
         _logged = true;
-        context.Log.Log(LogEvent.NotServing, 2, $"the cluster was recovered from one surviving member: clients are refused for " +
+        context.Log.Log(LogEvent.NotServing, 2, $"the cluster was restored or recovered: clients are refused for " +
             $"{Duration(holdBack) / 1_000_000} s, until every lock that the lost members may have granted has timed out");
         return false;
     }

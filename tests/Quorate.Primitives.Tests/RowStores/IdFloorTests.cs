@@ -49,6 +49,17 @@ public sealed class IdFloorTests
         Assert.Equal(floor + 16, Add(partition, PrimitiveKind.IdGenerator, "ids"));
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_generator_that_is_ahead_of_its_partition_jumps_at_every_recovery(int recoveries)
+    {
+        var partition = new Partition();
+        Add(partition, PrimitiveKind.IdGenerator, "loaded", 10 * Floor);
+        for (uint i = 1; i <= recoveries; i++) Recover(partition, i * Recovered);
+        Assert.Equal(10 * Floor + recoveries * (1L << 44) + 16, Add(partition, PrimitiveKind.IdGenerator, "loaded"));
+    }
+
     private static void Recover(Partition partition, uint epoch)
     {
         partition.Leader.RecordRecovery(epoch);
