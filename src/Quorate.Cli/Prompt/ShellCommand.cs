@@ -56,10 +56,15 @@ internal static class ShellCommand
 
     private static int Run(Command root, string[] words)
     {
+        if (words is [var name, ..] && !HasCommand(root, name) && HasCommand(Program.Root(), name))
+            return Program.Fail($"{name} is not available in the shell. Exit the shell and run `quorate {name}`");
         int code = Program.Run(root, words);
         if (words is ["--help"]) Console.WriteLine(BuiltInHelp);
         return code;
     }
+
+    private static bool HasCommand(Command root, string name) =>
+        root.Subcommands.Any(command => command.Name == name || command.Aliases.Contains(name));
 
     /// <summary>Creates the shell's command tree, which contains only commands that contact a running cluster.</summary>
     private static Command Root() => Program.WithExamples(new Command("quorate", "Commands for a running cluster.")

@@ -37,6 +37,7 @@ public class ShellTests(ServedMember member) : IClassFixture<ServedMember>
             lock acquire build -- echo held
             map get piped none
             map got piped
+            export - --map piped
             map get 'piped
             counter add piped 3 --json
             """);
@@ -50,6 +51,7 @@ public class ShellTests(ServedMember member) : IClassFixture<ServedMember>
             [
                 "quorate: key none does not exist in map piped",
                 "quorate: unknown command got; did you mean get? (see: quorate map --help)",
+                "quorate: export is not available in the shell. Exit the shell and run `quorate export`",
                 "quorate: unterminated quote: map get 'piped", "quorate: key none does not exist in map piped",
             ], shell.Error.TrimEnd().Split('\n'));
     }
