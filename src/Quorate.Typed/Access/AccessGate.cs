@@ -58,11 +58,12 @@ internal sealed class AccessGate
 
     /// <summary>
     /// Checks whether a request gets a line in the audit log. Every write does. A refused HTTP read does too, because HTTP has no login
-    /// whose failure could be logged. So does a backup, which reads everything.
+    /// whose failure could be logged. So does a backup, which reads everything, and a refused read that needs an administrator,
+    /// because administrative commands read before they write.
     /// </summary>
     public static bool IsAudited(in ClientRequest request, bool isRefused) =>
         (request.Operation?.Writes ?? request.Path == RequestPath.Command) || (isRefused && request.Path == RequestPath.Http)
-        || request.Path == RequestPath.Backup;
+        || request.Path == RequestPath.Backup || (isRefused && request.Operation?.Permission == Permission.Administer);
 
     internal void Forget(ClientAccess access)
     {

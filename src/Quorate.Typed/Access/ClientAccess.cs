@@ -116,7 +116,7 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     public void AuditPostponed(long number, AnswerCode code, long zxid, string reason = "") =>
         _audited?.EndPostponed(number, OutcomeOf(code, reason), zxid);
 
-    /// <summary>Records a refused write, unless the client will simply send it again.</summary>
+    /// <summary>Records a refused request that is audited, unless the client will simply send it again.</summary>
     public void AuditRefused(in ClientRequest request, Refusal refusal)
     {
         if (refusal.Code != AnswerCode.Busy && refusal != Refusal.SendAgain && AccessGate.IsAudited(request, isRefused: true))

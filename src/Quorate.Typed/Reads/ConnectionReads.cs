@@ -59,6 +59,7 @@ internal sealed class ConnectionReads(TypedConnection client)
         var denial = (frame == ClientFrame.Watch ? AuthorizeWait(request) : null) ?? client.Access.Authorize(request)
             ?? KeyPlacement.Check(client.Frontend.Cluster.Keys, frame, request);
         if (denial is not { } refusal) return true;
+        client.Access.AuditRefused(request, refusal);
         client.RefuseFrame(frame, id, refusal.Code, refusal.Reason);
         return false;
     }

@@ -55,7 +55,8 @@ public class PermissionMatrixTests
             var outcome = row.Path == RequestPath.Gossip ? gossip.Gossip((GossipFrame)row.Code, Name) : Send(typed, row, default);
             Assert.Equal((row.Name, allowed), (row.Name, outcome.Code != AnswerCode.NotAllowed));
             if (row.Path == RequestPath.Watch) Assert.Equal(outcome.Code, typed.Watch(row.Kind, Name, follows: true).Code);
-            Assert.Equal(row.Writes ? [row.Name] : [], stage.Audit.Lines.Select(line => line.What));
+            bool audited = row.Writes || (!allowed && row.Permission == Permission.Administer);
+            Assert.Equal(audited ? [row.Name] : [], stage.Audit.Lines.Select(line => line.What));
             Assert.All(stage.Audit.Lines, line => Assert.Equal(by == Proof.None ? line.From : kind, line.Who));
         }
     }
