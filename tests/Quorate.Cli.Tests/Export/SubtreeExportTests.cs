@@ -8,6 +8,58 @@ namespace Quorate.Cli.Tests.Export;
 public sealed class SubtreeExportTests
 {
     private const int Ephemeral = 1, Sequential = 2;
+    private const string ReadOnly = """ "acl":[{"scheme":"world","id":"anyone","perms":1}]""";
+
+    private static readonly string[] s_protected =
+    [
+        """{"path":"/app"}""", """{"path":"/app/a"}""", $$"""{"path":"/app/p",{{ReadOnly}}}""",
+        $$"""{"path":"/app/p/c","value":1,{{ReadOnly}}}""",
+    ];
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_load_of_read_only_nodes_can_be_repeated_before_and_after_it_completes(bool replaces)
+    {
+        await using var client = QuorateInMemory.Start();
+        await using var session = client.Session();
+        string header = replaces ? TreeHeader.Replace("}", ""","secret":"s"}""") : TreeHeader;
+        string file = Lines([header, .. s_protected, """{"path":"/app/z"}""", """{"path":"/app/z/c"}""", End]);
+        await CreateAsync(session, "/app", 0);
+        await CreateAsync(session, "/app/z", Ephemeral); // it interrupts the load
+        await Assert.ThrowsAsync<CommandException>(() => client.LoadAsync(file, "/app", ExistingData.Merge));
+        Assert.Equal(2, (await session.SendAsync(ZnodeRequest.GetAcl("/app/p"))).Acl(out _).Length);
+        await session.SendAsync(ZnodeRequest.Delete("/app/z"));
+        for (int run = 0; run < 2; run++)
+        {
+            await client.LoadAsync(file, "/app", replaces ? ExistingData.Replace : ExistingData.Merge);
+            string export = await client.ExportAsync("/app");
+            Assert.Equal(6, Body(export).Length);
+            Assert.Contains($$"""{"path":"/app/p","sequence":1,{{ReadOnly.Trim()}}}""", export);
+        }
+    }
+
+    [Fact]
+    public async Task A_replacement_that_an_access_list_forbids_names_its_node_and_deletes_nothing()
+    {
+        await using var client = QuorateInMemory.Start();
+        await client.LoadAsync(Lines([TreeHeader, .. s_protected, End]), "/app");
+        string[] before = Body(await client.ExportAsync("/app"));
+        (string Lines, string Error)[] cases =
+        [
+            ("", "/app/p does not allow replacing /app/p/c"),
+            (Lines(s_protected[3], """{"path":"/app/p/d"}"""), "/app/p does not allow creating"),
+            ("""{"path":"/app/p/c","value":2}""", "/app/p/c does not allow writing"),
+            ("""{"path":"/app/p/c","value":1}""", "/app/p/c does not allow changing"),
+        ];
+        foreach (var (lines, error) in cases)
+        {
+            string file = Lines([TreeHeader, .. s_protected[..3], lines, End]);
+            var refusal = await Assert.ThrowsAsync<CommandException>(() => client.LoadAsync(file, "/app", ExistingData.Replace));
+            Assert.Contains(error, refusal.Message);
+            Assert.Equal(before, Body(await client.ExportAsync("/app")));
+        }
+    }
 
     [Fact]
     public async Task A_subtree_keeps_its_data_types_and_access_lists_under_another_path()
@@ -58,7 +110,7 @@ public sealed class SubtreeExportTests
         Assert.Contains("""{"skipped":"znode","name":"/app/lock",""", export);
         Assert.Contains("""{"skipped":"znode","name":"/zookeeper",""", export);
         await Assert.ThrowsAsync<CommandException>(() => client.LoadAsync(export, "/", ExistingData.Replace));
-        Assert.Equal(export, await client.ExportAsync("/"));
+        Assert.Equal(Body(export), Body(await client.ExportAsync("/")));
         await other.LoadAsync(export, "/");
         Assert.Equal(Body(export).Where(line => !line.Contains("lock")), Body(await other.ExportAsync("/")));
     }

@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Unicode;
 
@@ -9,6 +10,7 @@ internal sealed class ExportReader(Stream file) : IDisposable
     private static readonly JsonDocumentOptions s_options = new() { MaxDepth = 2 * ExportWriter.MaxDepth };
     private LineReader? _lines;
     private JsonDocument? _line;
+    private string? _secret;
 
     public long LineNumber => Math.Max(_lines?.Number ?? 0, 1);
 
@@ -28,8 +30,17 @@ internal sealed class ExportReader(Stream file) : IDisposable
         if ((header.Number("version", 1) ?? throw JsonFields.Missing("version")) is > ExportWriter.Version and var version)
             throw new FormatException($"the file has format version {version}. Load it with a newer release of quorate");
         string? path = header.Text("path"), group = path is null ? header.Text("group") ?? throw JsonFields.Missing("group") : null;
+        _secret = path is null ? null : header.Text("secret");
         header.ThrowIfUnread();
         return (group, path);
+    }
+
+    /// <summary>Gets the secret in the header, or hashes a file that has none. Call it after a complete pass.</summary>
+    public string ReadSecret()
+    {
+        if (_secret is { Length: > 0 }) return _secret;
+        file.Position = 0;
+        return Convert.ToHexString(SHA256.HashData(file));
     }
 
     /// <summary>Reads the lines with data. The caller must read all fields of each.</summary>

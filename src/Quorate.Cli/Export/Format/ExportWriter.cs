@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
@@ -31,6 +32,7 @@ internal sealed partial class ExportWriter : IDisposable
         Json.WriteString("format", Format);
         Json.WriteNumber("version", Version);
         Json.WriteString(scope, name);
+        if (scope == "path") Json.WriteString("secret", RandomNumberGenerator.GetHexString(32));
         EndLine();
     }
 

@@ -11,6 +11,11 @@ internal readonly record struct ZnodeAcl(int Permissions, string Scheme, string 
     public const int All = 31;
 
     public static ZnodeAcl Open => new(All, "world", "anyone");
+
+    public bool IsHidden => Scheme == "digest" && Id.EndsWith(":x", StringComparison.Ordinal);
+
+    /// <summary>Returns the entry as a client without the admin permission sees it.</summary>
+    public ZnodeAcl Hidden() => Scheme == "digest" ? this with { Id = Id.Split(':')[0] + ":x" } : this;
 }
 
 /// <summary>A node of the ZooKeeper tree, and its line in an export.</summary>

@@ -1,4 +1,3 @@
-using System.Text;
 using Quorate.Cli.Data;
 using Quorate.Commands;
 using Quorate.Primitives.Tree;
@@ -62,11 +61,8 @@ internal sealed class SubtreeExport(ZnodeSession session, ExportWriter file)
 
     private Znode Decode(ZnodeRequest data, ZnodeRequest access)
     {
-        var r = new JuteReader(access.Checked());
-        var acl = new ZnodeAcl[r.Count(3 * sizeof(int), out _)];
-        for (int i = 0; i < acl.Length; i++)
-            acl[i] = new(r.Int(), Encoding.UTF8.GetString(r.Buffer(out _)), Encoding.UTF8.GetString(r.Buffer(out _)));
-        if (acl.Any(static entry => entry.Scheme == "digest" && entry.Id.EndsWith(":x", StringComparison.Ordinal)))
+        var acl = access.Acl(out var r);
+        if (acl.Any(static entry => entry.IsHidden))
         {
             throw new CommandException($"cannot export the ACL of the znode {data.Path}: its digests are hidden. "
                 + "Add --auth USER:PASSWORD with an identity that has the admin permission", 1);

@@ -1,12 +1,11 @@
-using System.Security.Cryptography;
 using Quorate.Commands;
 using Quorate.ZooKeeper;
 
 namespace Quorate.Cli.Export;
 
 /// <summary>
-/// Loads a subtree. A node's ACL may forbid adding its children, so such a node also admits a random identity of this load. A last pass
-/// advances the sequence counters and removes that identity.
+/// Loads a subtree. A node's ACL may forbid adding its children, so such a node also admits an identity of the load. A last pass
+/// advances the sequence counters and removes that identity. It is derived from the file, so that an interrupted load can be repeated.
 /// </summary>
 internal sealed class SubtreeLoad(ZnodeSession session, ExportReader file, string root, ExistingData existing, int maxSequenceGap) : ILoad
 {
@@ -15,7 +14,8 @@ internal sealed class SubtreeLoad(ZnodeSession session, ExportReader file, strin
     /// <summary>Larger data is set separately, because a create is longer than the setData that may have written it.</summary>
     private const int InlineBytes = 64 * 1024;
 
-    private readonly string _identity = "quorate-load:" + RandomNumberGenerator.GetHexString(32);
+    private ZnodeAcl _loader;
+    private ExistingSubtree? _target;
     private bool _hasNodes;
 
     public List<string> Warnings { get; } = [];
@@ -23,31 +23,35 @@ internal sealed class SubtreeLoad(ZnodeSession session, ExportReader file, strin
     public async Task CheckAsync()
     {
         foreach (var _ in ReadNodes()) _hasNodes = true;
-        session.AddIdentity(_identity);
+        string identity = "quorate-load:" + file.ReadSecret();
+        session.AddIdentity(identity);
+        _loader = new(ZnodeAcl.All, "digest", ZooKeeperConnection.DigestOf(identity));
         var target = await session.SendAsync(ZnodeRequest.Read(OpCode.Exists, root));
         if (target.Error == ErrorCode.NoNode) return;
         var stat = target.Stat();
         if (existing == ExistingData.Refuse && (stat.DataLength > 0 || stat.Children > (root == "/" ? 1 : 0)))
             throw new CommandException($"the znode {root} already has data or children. {LoadCommand.ExistingDataAdvice}", 1);
-        ThrowIfEphemeral(target);
-        if (existing == ExistingData.Replace) await VisitDescendantsAsync(root, deletes: false);
+        ExistingSubtree.ThrowIfEphemeral(target);
+        _target = new(session, root, existing == ExistingData.Replace);
+        if (_hasNodes) await _target.CheckAsync(Batches(ReadNodes()), Warnings);
     }
 
     public async Task WriteAsync()
     {
         if (!_hasNodes) return;
-        if (existing == ExistingData.Replace) await VisitDescendantsAsync(root, deletes: true);
+        if (existing == ExistingData.Replace && _target is not null) await _target.DeleteAsync();
         await CreateAncestorsAsync();
-        var loader = new ZnodeAcl(ZnodeAcl.All, "digest", ZooKeeperConnection.DigestOf(_identity));
-        foreach (var batch in Batches(ReadNodes().Select(node => AdmitsLoader(node) ? node with { Acl = [.. node.Acl, loader] } : node)))
-            await CreateAsync(batch);
+        foreach (var batch in Batches(ReadNodes()))
+            await CreateAsync((_target is null ? batch : await UpdateAsync(batch)).ConvertAll(WithLoader));
         foreach (var batch in Batches(ReadNodes().Where(static node => node.Sequence > 0 || AdmitsLoader(node))))
         {
             var stats = await session.SendAsync(batch.Select(static node => ZnodeRequest.Read(OpCode.Exists, node.Path)));
             foreach (var steps in batch.Zip(stats, AdvanceSequence).SelectMany(static steps => steps).Chunk(32)) await ChangeAsync(steps);
-            await ChangeAsync(batch.Where(AdmitsLoader).Select(ZnodeRequest.SetAcl));
+            await ChangeUnlessFinishedAsync(batch.Where(AdmitsLoader).Select(ZnodeRequest.SetAcl));
         }
     }
+
+    private Znode WithLoader(Znode node) => AdmitsLoader(node) ? node with { Acl = [.. node.Acl, _loader] } : node;
 
     private static bool IsLarge(Znode node) => node.Data?.Length > InlineBytes;
 
@@ -101,14 +105,32 @@ internal sealed class SubtreeLoad(ZnodeSession session, ExportReader file, strin
         }
     }
 
+    /// <summary>Changes the existing nodes where they differ from the file, and returns the missing ones.</summary>
+    private async Task<List<Znode>> UpdateAsync(List<Znode> nodes)
+    {
+        var found = await ExistingZnode.ReadAsync(session, nodes);
+        var updates = new List<ZnodeRequest>();
+        var admissions = new List<ZnodeRequest>();
+        foreach (var node in found.Where(static node => node.Exists))
+        {
+            if (!node.HasSameData) updates.Add(ZnodeRequest.SetData(node.Wanted));
+            if (!node.HasSameAcl) updates.Add(ZnodeRequest.SetAcl(WithLoader(node.Wanted)));
+            else if (AdmitsLoader(node.Wanted)) admissions.Add(ZnodeRequest.SetAcl(WithLoader(node.Wanted)));
+        }
+        await ChangeAsync(updates);
+        await ChangeUnlessFinishedAsync(admissions);
+        return [.. found.Where(static node => !node.Exists).Select(static node => node.Wanted)];
+    }
+
+    /// <summary>Adds or removes the load's identity. A node that denies this already has the ACL of the file.</summary>
+    private async Task ChangeUnlessFinishedAsync(IEnumerable<ZnodeRequest> requests)
+    {
+        foreach (var request in await session.SendAsync(requests))
+            if (request.Error is not (ErrorCode.NoAuth or ErrorCode.NoNode)) request.Checked();
+    }
+
     private async Task CreateAsync(List<Znode> nodes)
     {
-        if (nodes is [var first, ..] && first.Path == root
-            && (await session.SendAsync(ZnodeRequest.Read(OpCode.Exists, root))).Error != ErrorCode.NoNode)
-        {
-            await ChangeAsync([ZnodeRequest.SetData(first), ZnodeRequest.SetAcl(first)]); // needs no permission on its parent
-            nodes.RemoveAt(0);
-        }
         var replies = await session.SendAsync(
             nodes.Select(static node => ZnodeRequest.Create(IsLarge(node) ? node with { Data = [] } : node)));
         var updates = new List<ZnodeRequest>();
@@ -128,7 +150,7 @@ internal sealed class SubtreeLoad(ZnodeSession session, ExportReader file, strin
         {
             // The first attempt of a setACL may have removed the permission to repeat it. An empty container or TTL node may be gone.
             bool isDone = request is { Operation: OpCode.SetAcl, Error: ErrorCode.NoAuth, IsRepeated: true }
-                or { Operation: OpCode.SetAcl or OpCode.Delete, Error: ErrorCode.NoNode };
+                or { Operation: OpCode.SetAcl, Error: ErrorCode.NoNode };
             if (!isDone) request.Checked();
         }
     }
@@ -141,37 +163,13 @@ internal sealed class SubtreeLoad(ZnodeSession session, ExportReader file, strin
         if (gap > maxSequenceGap)
         {
             Warnings.Add($"the sequence counter of {node.Path} is {node.Sequence - gap} instead of {node.Sequence}, so new sequential "
-                + $"children can collide with loaded ones or sort before them. Load again with --merge --max-sequence-gap {gap}");
+                + $"children can collide with loaded ones or sort before them. Load again with --merge --max-sequence-gap {gap}"
+                + (AdmitsLoader(node) ? ", to another --path if the ACL of that znode does not let you change it" : ""));
             yield break;
         }
-        string child = Znode.Combine(node.Path, ".quorate-load");
+        string child = Znode.Combine(node.Path, ZnodeRequest.TemporaryChild);
         ZnodeRequest[] step = [ZnodeRequest.Create(new(child, null, [ZnodeAcl.Open])), ZnodeRequest.Delete(child)];
         for (int steps = Math.Max(InlineBytes / (2 * step[0].Body.Length), 1); gap > 0; gap -= steps)
             yield return ZnodeRequest.Multi(node.Path, Enumerable.Repeat(step, Math.Min(gap, steps)).SelectMany(static pair => pair));
-    }
-
-    /// <summary>Deleting an ephemeral node could give a lock a second owner.</summary>
-    private static void ThrowIfEphemeral(ZnodeRequest node)
-    {
-        if (node.Stat().Owner != 0) throw new CommandException($"the znode {node.Path} is ephemeral. Stop the client that owns it", 1);
-    }
-
-    private async Task VisitDescendantsAsync(string path, bool deletes)
-    {
-        await Task.Yield(); // a deep tree must not exhaust the stack
-        var children = await session.SendAsync(ZnodeRequest.Read(OpCode.GetChildren2, path));
-        if (children.Error == ErrorCode.NoNode) return;
-        var paths = children.Children().Select(name => Znode.Combine(path, name)).Where(static child => !Znode.IsReserved(child));
-        foreach (string[] some in paths.Chunk(BatchNodes))
-        {
-            var stats = await session.SendAsync(some.Select(static child => ZnodeRequest.Read(OpCode.Exists, child)));
-            var found = Array.FindAll(stats, static child => child.Error != ErrorCode.NoNode);
-            foreach (var child in found)
-            {
-                ThrowIfEphemeral(child);
-                if (child.Stat().Children > 0) await VisitDescendantsAsync(child.Path, deletes);
-            }
-            if (deletes) await ChangeAsync(found.Select(static child => ZnodeRequest.Delete(child.Path)));
-        }
     }
 }

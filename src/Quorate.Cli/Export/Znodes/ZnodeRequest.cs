@@ -8,7 +8,9 @@ namespace Quorate.Cli.Export;
 /// <summary>A request of the ZooKeeper protocol and, once <see cref="ZnodeSession"/> has sent it, its reply.</summary>
 internal sealed class ZnodeRequest
 {
-    private const int ContainerFlag = 4, TtlFlag = 5, AnyVersion = -1;
+    public const string TemporaryChild = ".quorate-load";
+    public const string AuthAdvice = "If that ACL gives a digest identity the permission, add --auth USER:PASSWORD";
+    private const int ContainerFlag = 4, TtlFlag = 5, AnyVersion = -1, WrongVersion = -2;
 
     private ZnodeRequest(int operation, string path)
     {
@@ -24,6 +26,22 @@ internal sealed class ZnodeRequest
 
     /// <summary>Gets or sets whether an earlier attempt, whose reply was lost, may have taken effect.</summary>
     public bool IsRepeated { get; set; }
+
+    public bool IsDenied => FirstError() == ErrorCode.NoAuth;
+
+    /// <summary>Gets the node whose ACL decides the request.</summary>
+    public string AclPath =>
+        Operation is OpCode.Create or OpCode.CreateContainer or OpCode.CreateTtl or OpCode.Delete ? Znode.ParentOf(Path) : Path;
+
+    // A probe tests a permission on a node. It changes nothing, because it fails after the server has checked the ACL.
+    public static ZnodeRequest ProbeWrite(string path) => WithWrongVersion(SetData(new(path, null, [])));
+
+    public static ZnodeRequest ProbeAdmin(string path) => WithWrongVersion(SetAcl(new(path, null, [ZnodeAcl.Open])));
+
+    public static ZnodeRequest ProbeDelete(string path) => WithWrongVersion(Delete(Znode.Combine(path, TemporaryChild)));
+
+    public static ZnodeRequest ProbeCreate(string path) =>
+        Multi(path, Enumerable.Repeat(Create(new(Znode.Combine(path, TemporaryChild), null, [ZnodeAcl.Open])), 2));
 
     /// <summary>Creates an exists, getData or getChildren2 without a watch.</summary>
     public static ZnodeRequest Read(int operation, string path) => Of(operation, path, static w => w.JuteBool(false));
@@ -98,13 +116,32 @@ internal sealed class ZnodeRequest
         return names;
     }
 
+    /// <summary>Reads the entries in the reply to getACL, and returns a reader for what follows them.</summary>
+    public ZnodeAcl[] Acl(out JuteReader rest)
+    {
+        rest = new JuteReader(Checked());
+        var acl = new ZnodeAcl[rest.Count(3 * sizeof(int), out _)];
+        for (int i = 0; i < acl.Length; i++)
+            acl[i] = new(rest.Int(), Encoding.UTF8.GetString(rest.Buffer(out _)), Encoding.UTF8.GetString(rest.Buffer(out _)));
+        return acl;
+    }
+
     /// <summary>Gets the body of the reply, or throws if the request failed.</summary>
-    public ReadOnlySpan<byte> Checked()
+    public ReadOnlySpan<byte> Checked() => FirstError() is not 0 and var error
+        ? throw new CommandException($"cannot access the znode {Path}: {Describe(error)}", 1) : Reply.Span;
+
+    private int FirstError()
     {
         int error = Error;
         for (var r = new JuteReader(Reply.Span); Operation == OpCode.Multi && error == 0 && r.Int() == OpCode.Error && !r.Bool(); r.Int())
             error = r.Int();
-        return error == 0 ? Reply.Span : throw new CommandException($"cannot access the znode {Path}: {Describe(error)}", 1);
+        return error;
+    }
+
+    private static ZnodeRequest WithWrongVersion(ZnodeRequest request)
+    {
+        request.Body.PatchInt32Big(request.Body.Length - sizeof(int), WrongVersion);
+        return request;
     }
 
     private static ZnodeRequest Of(int operation, string path, Action<ByteWriter> rest)
@@ -114,9 +151,9 @@ internal sealed class ZnodeRequest
         return request;
     }
 
-    private static string Describe(int error) => error switch
+    private string Describe(int error) => error switch
     {
-        ErrorCode.NoAuth => "an ACL denies it. Add --auth USER:PASSWORD with an identity that has all permissions",
+        ErrorCode.NoAuth => $"the ACL of {AclPath} denies it. {AuthAdvice}",
         ErrorCode.NoNode or ErrorCode.NotEmpty or ErrorCode.NodeExists => "another client changed the subtree",
         ErrorCode.NoChildrenForEphemerals => "its parent is ephemeral",
         ErrorCode.InvalidAcl => "the cluster does not accept its ACL",
