@@ -57,7 +57,7 @@ internal static class BackupCommand
         {
             // A write to a full pipe cannot be canceled, so the command stops waiting for it instead.
             if (path == StandardOutput) return await client.BackupAsync(OpenStandardOutput(), progress, cancelled).WaitAsync(cancelled);
-            using var file = new AtomicFile(path);
+            using var file = new AtomicFile(path, writeThrough: true);
             var result = await client.BackupAsync(file.Stream, progress, cancelled);
             file.Commit();
             return result;

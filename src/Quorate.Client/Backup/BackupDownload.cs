@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Quorate.Wire;
 
 namespace Quorate.Client;
@@ -5,10 +6,15 @@ namespace Quorate.Client;
 /// <summary>Copies the frozen partitions and the gossip groups from the members to a backup, one response at a time.</summary>
 internal sealed class BackupDownload(BackupLinks links, BackupPlan plan, BackupWriter writer, IProgress<QuorateBackupProgress>? progress)
 {
+    /// <summary>Longer steps mostly wait for the network or the destination, which takes nothing from the member.</summary>
+    private const int MaxPauseMillis = 20;
+
     private readonly ByteWriter _received = new();
     private readonly List<Range> _slices = [];
     private readonly long _estimated = plan.Partitions.Sum(static partition => partition.Bytes);
     private long _read;
+
+    public bool IsPaced { get; init; }
 
     public async Task<QuorateBackupResult> RunAsync(DateTimeOffset started, CancellationToken cancellationToken)
     {
@@ -36,14 +42,20 @@ internal sealed class BackupDownload(BackupLinks links, BackupPlan plan, BackupW
         await writer.BeginPartitionAsync(partition.Number, partition.Snapshot, cancellationToken).ConfigureAwait(false);
         for (bool isLast = false; !isLast;)
         {
+            long began = Stopwatch.GetTimestamp();
             isLast = await partition.Source.RequestAsync(BackupFrame.Read, w => w.Int32(partition.Number), ReadSlices, cancellationToken)
                 .ConfigureAwait(false);
             foreach (var slice in _slices)
                 await writer.WriteSliceAsync(_received.Array.AsMemory(slice), cancellationToken).ConfigureAwait(false);
             Report();
+            if (IsPaced && !isLast) await PauseAsync(Stopwatch.GetElapsedTime(began), cancellationToken).ConfigureAwait(false);
         }
         await writer.EndPartitionAsync(cancellationToken).ConfigureAwait(false);
     }
+
+    /// <summary>Pauses for twice as long as a step took, which leaves most of the processor time to the member's clients.</summary>
+    private static Task PauseAsync(TimeSpan step, CancellationToken cancellationToken) =>
+        Task.Delay((int)Math.Min(2 * step.TotalMilliseconds, MaxPauseMillis), cancellationToken);
 
     private bool ReadSlices(ref ByteReader r)
     {

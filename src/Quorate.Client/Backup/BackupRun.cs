@@ -13,11 +13,12 @@ internal sealed class BackupRun(QuorateClientOptions options, IEnumerable<string
     private readonly HashSet<string> _servers = [.. servers];
     private readonly long? _start = destination.CanSeek && destination.Position == destination.Length ? destination.Position : null;
     private bool _hasConnected;
+    private int _rewinds;
 
     public async Task<QuorateBackupResult> RunAsync(IProgress<QuorateBackupProgress>? progress, CancellationToken cancellationToken)
     {
         var outage = Stopwatch.StartNew();
-        for (int rewinds = 0; ;)
+        while (true)
         {
             var writer = new BackupWriter(destination);
             try
@@ -31,7 +32,7 @@ internal sealed class BackupRun(QuorateClientOptions options, IEnumerable<string
             }
             catch (QuorateUnavailableException failure)
             {
-                if (_start is not { } start || ++rewinds > MaxRewinds) throw Failed(failure, "Discard the output, and try again.");
+                if (_start is not { } start || ++_rewinds > MaxRewinds) throw Failed(failure, "Discard the output, and try again.");
                 destination.SetLength(start);
                 destination.Position = start;
                 outage.Restart();
@@ -51,7 +52,9 @@ internal sealed class BackupRun(QuorateClientOptions options, IEnumerable<string
             _servers.UnionWith(links.All.Select(static link => link.Address)); // the only configured member may be the one that fails
             var started = DateTimeOffset.UtcNow;
             var plan = await BackupPlan.FreezeAsync(links, cancellationToken).ConfigureAwait(false);
-            return await new BackupDownload(links, plan, writer, progress).RunAsync(started, cancellationToken).ConfigureAwait(false);
+            // An earlier download may have failed because the data changed faster than it was read.
+            var download = new BackupDownload(links, plan, writer, progress) { IsPaced = _rewinds == 0 };
+            return await download.RunAsync(started, cancellationToken).ConfigureAwait(false);
         }
     }
 

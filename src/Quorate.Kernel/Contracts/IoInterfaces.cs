@@ -112,6 +112,10 @@ internal interface IDisk
 
     /// <summary>Takes one finished work item. Items finish in order within a queue, and in any order across queues.</summary>
     bool TryComplete(out DiskWork work);
+
+    /// <summary>Lets the disk delay large background work, which calls it after each piece.</summary>
+    /// <returns><see langword="true"/> if the work should also sync the piece, so that no large flush stalls the journal.</returns>
+    bool Throttle(int bytes) => false;
 }
 
 /// <summary>An open file of an <see cref="IDisk"/>.</summary>

@@ -65,13 +65,15 @@ internal sealed class BackupBench(LocalBenchCluster members, int entries, int pa
         _timeline = new WriteTimeline();
         await Task.Delay(duration, cancelled);
         var before = _timeline.Summarize();
-        Show("before the backup: writes", before.Average, "/s");
-        ShowLoad(before.Worst / before.Average, before.Longest, LargestMember());
+        Show("before the backup: median writes", before.Median, "/s");
+        ShowLoad(before.Worst / before.Median, before.Longest, LargestMember());
         _timeline = new WriteTimeline();
+        var oneSecond = Task.Delay(TimeSpan.FromSeconds(1.1), cancelled);
         long peak = await RunCommandAsync(["backup", file, "--servers", string.Join(',', members.Servers)], cancelled);
-        await Task.Delay(TimeSpan.FromSeconds(1), cancelled); // includes the writes that were in progress
+        await oneSecond;
         var during = _timeline.Summarize();
-        ShowLoad(during.Worst / before.Average, during.Longest, peak);
+        await Task.Delay(TimeSpan.FromSeconds(1), cancelled); // for the latency of the writes that were in progress
+        ShowLoad(during.Worst / before.Median, _timeline.Summarize().Longest, peak);
         Show("    file", new FileInfo(file).Length / Mebibyte, "MiB");
     }
 

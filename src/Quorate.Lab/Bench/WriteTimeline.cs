@@ -21,14 +21,14 @@ internal sealed class WriteTimeline
         }
     }
 
-    /// <summary>Returns the writes per second on average and in the worst second. At least one second must have passed.</summary>
-    public (double Average, double Worst, TimeSpan Longest) Summarize()
+    /// <summary>Returns the median writes per second, and those of the worst second. At least one second must have passed.</summary>
+    public (double Median, double Worst, TimeSpan Longest) Summarize()
     {
         lock (_gate)
         {
             var complete = _steps[..CurrentStep()];
             int worst = Enumerable.Range(0, complete.Count - StepsPerSecond + 1).Min(first => complete.Slice(first, StepsPerSecond).Sum());
-            return (complete.Average() * StepsPerSecond, worst, _longest);
+            return (complete.Order().ElementAt(complete.Count / 2) * StepsPerSecond, worst, _longest);
         }
     }
 

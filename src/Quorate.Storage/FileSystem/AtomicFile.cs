@@ -11,13 +11,15 @@ internal sealed class AtomicFile : IDisposable
 
     private readonly string _path, _temporary;
 
-    public AtomicFile(string path)
+    /// <param name="writeThrough">Whether to flush each write, so that no large flush stalls a journal on the same disk.</param>
+    public AtomicFile(string path, bool writeThrough = false)
     {
         _path = Path.GetFullPath(path);
         if (Directory.Exists(_path)) throw new IOException($"{_path} is a directory");
         _temporary = $"{_path}.{Guid.NewGuid():N}{TemporarySuffix}";
         // Without a buffer, closing the stream cannot fail on a full disk.
         var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
+        if (writeThrough) options.Options = FileOptions.WriteThrough;
         if (!OperatingSystem.IsWindows()) options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         Stream = new FileStream(_temporary, options);
     }

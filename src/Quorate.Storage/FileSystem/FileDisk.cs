@@ -42,6 +42,10 @@ internal sealed class FileDisk : IDisk, IDisposable
     /// </summary>
     public bool MaySyncHere { get; set; }
 
+    public BackgroundThrottle Background { get; } = new(Thread.Sleep);
+
+    public bool Throttle(int bytes) => Background.Pause(bytes);
+
     public string[] List(string directory) => Names(directory, Directory.GetFiles);
 
     public string[] ListDirectories(string directory) => Names(directory, Directory.GetDirectories);

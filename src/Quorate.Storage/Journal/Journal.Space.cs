@@ -6,7 +6,7 @@ namespace Quorate.Storage;
 /// </summary>
 internal sealed partial class Journal
 {
-    private const int MinSpares = 2, MaxSpares = 4;
+    internal const int MinSpares = 2, MaxSpares = 4;
     private const long RetryMicros = 1_000_000;
     private CreateSegmentWork? _creating;
     private ulong _nextSegment = 1;

@@ -78,7 +78,11 @@ internal sealed class CreateSegmentWork(string folder, ulong number, int length,
             if (level == StorageLevel.Disk)
             {
                 var piece = new byte[Math.Min(PieceBytes, length)];
-                for (int at = 0; at < length; at += piece.Length) file.Write(at, piece.AsSpan(0, Math.Min(piece.Length, length - at)));
+                for (int at = 0; at < length; at += piece.Length)
+                {
+                    file.Write(at, piece.AsSpan(0, Math.Min(piece.Length, length - at)));
+                    if (disk.Throttle(piece.Length)) file.Sync();
+                }
                 file.Sync();
             }
             disk.Rename(part, path);

@@ -28,7 +28,7 @@ internal sealed class SnapshotFile(long token, int partition, SnapshotIdentity i
 internal readonly record struct SnapshotCheck(bool IsIntact, long BadOffset, long Bytes, ConfigurationAt? Configuration)
 {
     /// <summary>Reads every block past the page cache, in order, up to the last one (storage.md §4.3, §4.5).</summary>
-    public static SnapshotCheck Of(IDiskFile file, int partition, in SnapshotIdentity identity)
+    public static SnapshotCheck Of(IDiskFile file, int partition, in SnapshotIdentity identity, IDisk? throttling = null)
     {
         long length = file.Length & -Limits.BlockBytes, at = 0;
         var block = new byte[Math.Min(SnapshotFormat.BlockBytes, length)];
@@ -41,6 +41,7 @@ internal readonly record struct SnapshotCheck(bool IsIntact, long BadOffset, lon
                 return new(false, at, 0, null);
             if (number == 0) configuration = FirstAppend(block.AsSpan(SnapshotFormat.HeadBytes, content));
             at += bytes;
+            throttling?.Throttle(bytes / 4); // reading costs less than encoding and writing
             if (!last) continue;
             var counts = SnapshotFormat.ReadCounts(block.AsSpan(SnapshotFormat.HeadBytes, content));
             bool whole = content == SnapshotFormat.LastContentBytes && counts.Blocks == number && counts.Digest == identity.Digest;

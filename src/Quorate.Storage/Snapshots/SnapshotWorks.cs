@@ -33,7 +33,7 @@ internal sealed class WriteSnapshotWork(SnapshotSink sink, byte[] bytes, int len
         try
         {
             Sink.File!.Write(offset, Bytes.AsSpan(0, Length));
-            if (sync) Sink.File.Sync();
+            if (disk.Throttle(Length) || sync) Sink.File.Sync();
         }
         catch (DiskException e)
         {
@@ -71,7 +71,7 @@ internal sealed class PublishSnapshotWork(SnapshotSink sink, string folder, stri
 #endif
         try
         {
-            Check = SnapshotCheck.Of(Sink.File, Sink.Partition, Sink.Identity);
+            Check = SnapshotCheck.Of(Sink.File, Sink.Partition, Sink.Identity, disk);
         }
         catch (StorageRefusal newer)
         {

@@ -17,6 +17,8 @@ internal sealed class BackupFrontend(Member member, AccessGate gate, ClientResou
 
     public long Bytes => _clients.Count == 0 ? 0 : _clients.Sum(static client => client.Bytes);
 
+    public bool HasClients => _clients.Count > 0;
+
     public PartitionReads Reads { get; } = new();
 
     public long NextWake => _clients.Count == 0 ? Instant.Never : _clients.Min(static client => client.NextWake);

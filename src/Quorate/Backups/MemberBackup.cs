@@ -37,7 +37,7 @@ internal sealed class MemberBackup(QuorateMember member)
     {
         var options = new QuorateClientOptions { Tls = tls };
         if (member.InternalPassword is { } password) (options.User, options.Password) = (UsersFile.Member, password);
-        using var file = new AtomicFile(path);
+        using var file = new AtomicFile(path, writeThrough: true);
         var result = await new BackupRun(options, servers, file.Stream).RunAsync(null, cancellationToken).ConfigureAwait(false);
         file.Commit();
         return result;

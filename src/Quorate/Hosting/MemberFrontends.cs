@@ -25,6 +25,8 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
 
     public ZooKeeperFrontend Frontend { get; private set; } = null!;
 
+    public BackupFrontend Backups { get; private set; } = null!;
+
     /// <summary>Counts all clients of this member, whereas <c>mntr</c> reports only ZooKeeper clients.</summary>
     public int ConnectionCount => Frontend.ConnectionCount + _typed.Connections + Frontend.Shares.Multiplexing!.ConnectionCount;
 
@@ -61,10 +63,11 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
         {
             Gate = _gate, Metrics = _typed,
         };
+        Backups = new BackupFrontend(member, _gate, Frontend.Shares);
         return new ClientPort(Frontend, sessions, (TypedFrames.Magic.ToArray(), typed),
             (HttpAddressPort.Magic.ToArray(), new HttpAddressPort(member)),
             (TypedFrames.PartitionMagic.ToArray(), new PartitionPort(member)),
-            (BackupWire.Magic.ToArray(), new BackupFrontend(member, _gate, Frontend.Shares)),
+            (BackupWire.Magic.ToArray(), Backups),
             (GossipWire.Magic.ToArray(), new GossipFrontend(member, _gate, Frontend.Shares)),
             (TypedFrames.MultiplexMagic.ToArray(), new MultiplexPort(member, typed, Frontend.Shares)));
     }

@@ -1,18 +1,19 @@
 using Quorate.Runtime;
 using Quorate.Runtime.Signatures.Cryptography;
+using Quorate.Storage;
 using Quorate.Storage.FileSystem;
 
 namespace Quorate.Hosting;
 
 /// <summary>
 /// Chooses the thread that syncs a batch. After a turn with one or two requests the event loop syncs, which avoids waking another thread.
-/// Under load the journal's thread syncs one batch while the next accumulates (DESIGN §4).
+/// Under load the journal's thread syncs one batch while the next accumulates (DESIGN §4). It also sets the pace of background work.
 /// </summary>
 /// <param name="signatures">The signing threads, to which the same choice applies; null in groups without keys.</param>
 internal sealed class SyncScheduler(Member member, MemberFrontends frontends, FileDisk disk, SignatureThreads? signatures)
 {
     private const int MaxInlineSignatures = 6, MaxInlineWindowBytes = 1024;
-    private long _requests, _frames;
+    private long _requests, _frames, _writtenWithSpares;
 
     /// <summary>Called once per turn, before the member is polled.</summary>
     public void Choose()
@@ -27,5 +28,15 @@ internal sealed class SyncScheduler(Member member, MemberFrontends frontends, Fi
             signatures.InlineBudget = disk.MaySyncHere ? MaxInlineSignatures : 0;
         }
         (_requests, _frames) = (requests, frames);
+        UpdateThrottle();
+    }
+
+    /// <summary>Slows background work during a backup, unless the journal needs disk space or will soon need the next segment.</summary>
+    private void UpdateThrottle()
+    {
+        var journal = member.Store.Journal;
+        if (journal.Segments.Spare >= Journal.MinSpares) _writtenWithSpares = journal.BytesWritten;
+        bool isUrgent = journal.LowSpace || journal.BytesWritten - _writtenWithSpares > member.Options.Storage.SegmentBytes / 4 * 3;
+        disk.Background.Update(frontends.Backups.HasClients && !isUrgent, journal.BytesWritten);
     }
 }
