@@ -42,9 +42,14 @@ antiAffinity: required
 networkPolicy:
   # Allows only members to reach the peer port.
   enabled: true
-  # The sources that may reach the client port, as NetworkPolicy peers. The default is every pod in the namespace.
+  # The sources that may reach the client and HTTP ports, as NetworkPolicy peers. The default is every pod in the namespace.
   clients:
     - podSelector: {}
+  # Further sources that may reach only the HTTP port, such as Prometheus.
+  monitoring:
+    - namespaceSelector:
+        matchLabels:
+          kubernetes.io/metadata.name: monitoring
 
 # Starts the pods without members, so that you can run `quorate restore` or `quorate recover` on their volumes.
 maintenance: false

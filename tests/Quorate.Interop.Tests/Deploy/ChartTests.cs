@@ -20,6 +20,13 @@ public sealed class ChartTests
         Assert.True(code == 0 == isValid, output + error);
     }
 
+    [InteropFact(Needs.Helm)]
+    public void The_network_policy_opens_no_port_to_every_source()
+    {
+        var policy = Yaml.PrintedBy("helm", "template", Chart.Folder, "--show-only", "templates/network-policy.yaml").Single();
+        Assert.All(policy["spec"]["ingress"].Items(), static rule => Assert.NotEmpty(rule["from"].Items()));
+    }
+
     [InteropFact(Needs.Quorate | Needs.Helm)]
     public void The_chart_has_the_version_and_the_user_of_the_image()
     {

@@ -15,7 +15,7 @@ spec:
     - from: {{ toJson .Values.networkPolicy.clients }}
       ports:
         - port: {{ include "quorate.clientPort" . }}
-    # Prometheus usually runs in another namespace. This port serves no data without the operator's key.
-    - ports:
+    - from: {{ concat .Values.networkPolicy.clients .Values.networkPolicy.monitoring | toJson }}
+      ports:
         - port: 8080
 {{- end }}
