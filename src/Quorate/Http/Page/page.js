@@ -48,6 +48,11 @@ function nameOf(status, m) {
   return made;
 }
 
+function groupState(g) {
+  if (g.state !== 'serving' || !g.silent) return g.state;
+  return g.silent === g.partitions ? 'unavailable' : 'degraded';
+}
+
 function showGroups(groups) {
   at('groups').hidden = groups.length === 0;
   at('groups').tBodies[0].replaceChildren(...groups.map(g => {
@@ -56,7 +61,7 @@ function showGroups(groups) {
     const wrong = [silent, g.trouble].filter(Boolean).join('; ');
     row.append(
       cell('partition group', g.name, g.protocol),
-      cell('state', g.state + (g.moving ? `, ${number(g.moving)} moving` : ''), wrong, wrong ? 'bad' : ''),
+      cell('state', groupState(g) + (g.moving ? `, ${number(g.moving)} moving` : ''), wrong, wrong ? 'bad' : ''),
       cell('partitions', number(g.partitions)),
       cell('local replicas', number(g.held)),
       cell('led here', number(g.led)),
