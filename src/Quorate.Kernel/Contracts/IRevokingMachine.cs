@@ -12,6 +12,9 @@ internal interface IRevocableSessions
 {
     /// <summary>Finds the session that another one wants to revoke, or returns <see langword="null"/> if it has ended.</summary>
     RevocationTarget? FindTarget(long session, long requester);
+
+    /// <summary>Determines whether a session is revoked at this position of the log.</summary>
+    bool IsRevoked(long session);
 }
 
 /// <summary>A session that is about to be revoked, and the member that it is attached to.</summary>

@@ -18,7 +18,7 @@ internal readonly record struct PrepareContext(
     long Sequence, long Session, long TimeMillis, int MaxBytes, PublicKey Key = default, long Zxid = 0, long ClockMillis = 0,
     byte Member = 0, int Witnesses = 1)
 {
-    /// <summary>Gets the sessions that the request may revoke.</summary>
+    /// <summary>Gets the sessions, to revoke one or to check for a revocation. It is null for direct clients of PBFT.</summary>
     public IRevocableSessions? Sessions { get; init; }
 }
 

@@ -98,7 +98,7 @@ internal sealed partial class WorkQueue
         bool passes = fence.AtEnd || rows.StillPasses(FenceMark.Read(ref fence));
         Mutants.Swap(Mutant.QueueWaiterUnfenced, ref passes, true);
         rows.Delete(place.Key);
-        if (passes) return WaiterTurn.Served;
+        if (passes && rows.Sessions?.IsRevoked(row.Owner) != true) return WaiterTurn.Served;
         rows.Delete(key);
         return WaiterTurn.Fenced;
     }
@@ -107,7 +107,7 @@ internal sealed partial class WorkQueue
     {
         Served,
 
-        /// <summary>Its fence no longer passes, and its row is deleted. Its client then sends the call again for validation.</summary>
+        /// <summary>Its row is deleted, because its session is revoked or its fence no longer passes. Its client calls again.</summary>
         Fenced,
 
         /// <summary>The queue continues when the due list reports the end of that session.</summary>

@@ -154,7 +154,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         var command = Begin(CommandKind.Sweep, wallMillis);
         command.Session = session;
         command.WriteHeader(into);
-        machine.Prepare(Context(session, command.Stamp, key), request, into);
+        machine.Prepare(Context(session, command.Stamp, key) with { Sessions = session == 0 ? this : null }, request, into);
     }
 
     /// <summary>
@@ -165,7 +165,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     {
         var command = Begin(CommandKind.Sweep, wallMillis);
         command.WriteHeader(into);
-        machine.Prepare(Context(0, command.Stamp) with { Member = member, Witnesses = witnesses }, request, into);
+        machine.Prepare(Context(0, command.Stamp) with { Member = member, Witnesses = witnesses, Sessions = this }, request, into);
     }
 
     /// <summary>Releases the pending changes of the oldest prepared transaction, which has now been applied.</summary>
@@ -265,7 +265,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
         : table.Find(session) is not { } s ? new() { Ended = true }
         : new() { Attached = s.Attached, Password = s.Password, TimeoutMillis = s.TimeoutMillis, Revoked = s.IsRevoked };
 
-    private bool IsRevoked(long session)
+    public bool IsRevoked(long session)
     {
         bool revoked = table.IsRevoked(session) || (_pending.TryGetValue(session, out var pending) && pending.Revoked);
         Mutants.Swap(Mutant.RevokedAttaches, ref revoked, false);

@@ -47,6 +47,23 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
         }));
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(50)]
+    public async Task A_revoked_session_receives_no_further_work_items(int delayMillis)
+    {
+        string name = $"worker{delayMillis}";
+        await using QuorateClient admin = Connect("admin", seconds: 20), worker = Connect(name, seconds: 20);
+        var taking = worker.GetWorkQueue<int>(name).TakeAsync(Limit);
+        var waiting = admin.Sessions.ListAsync("default").Where(s => s.ClientName == name && s.Resources.Count > 0);
+        while (!await waiting.AnyAsync(Limit)) await Task.Delay(10, Limit);
+        await admin.Sessions.EndAsync((await waiting.SingleAsync(Limit)).Id, Limit);
+
+        await admin.GetWorkQueue<int>(name).AddAsync(7, TimeSpan.FromMilliseconds(delayMillis), Limit);
+        await using var item = await taking;
+        Assert.Equal((7, 1), (item.Value, item.Attempt));
+    }
+
     [Fact]
     public async Task An_id_without_its_partition_is_accepted_only_if_it_is_unique()
     {
