@@ -137,7 +137,7 @@ internal static class RefusalTexts
         // Rolling upgrades
         ("this member's release does not know this question about groups",
             "The member runs a release that does not support this group query. Upgrade the member."),
-        ("the leader's release does not know *", "The leader runs a release that does not support this request. Upgrade all members."),
+        ("the leader's release does not know *", "A member runs a release that does not support this request. Upgrade all members."),
         ("the leader's release knows no such change of groups",
             "The leader runs a release that does not support this group operation. Upgrade all members."),
         ("a newer release wrote the catalogue of groups: upgrade this member",

@@ -71,6 +71,7 @@ public class MapQuorateTests
             Assert.Equal(405, await CodeAsync(client, HttpMethod.Post, "/quorate/health"));
             const string routes = "available routes: /api/members, /api/maps/NAME/KEY, /api/counters/NAME, /api/queues/NAME, "
                 + "/api/primitives, /api/primitives/KIND/NAME, /api/locks/NAME, /api/groups, "
+                + "/api/sessions, /api/sessions/ID, /api/break/KIND/NAME, "
                 + "/api/openapi.json, /health/safe-to-stop, /health, /health/live, /health/ready, /metrics and /api/status\n";
             Assert.Equal(routes, await client.GetStringAsync("/quorate"));
             var aside = await SendAsync(client, HttpMethod.Get, "/quorate", ("Accept", "text/html"));
