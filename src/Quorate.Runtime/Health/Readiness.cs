@@ -8,6 +8,9 @@ namespace Quorate.Runtime.Health;
 /// </summary>
 internal sealed class Readiness(Member member)
 {
+    /// <summary>The value of <see cref="WaitingFor"/> after a restore or a recovery.</summary>
+    public const string OldLocks = "the locks of the old cluster to time out";
+
     /// <summary>How long a missing link is awaited before its member counts as unreachable.</summary>
     public const long LinkMicros = 2_000_000;
 
@@ -19,12 +22,13 @@ internal sealed class Readiness(Member member)
     private readonly HashSet<int> _complete = [];
     private readonly Dictionary<int, long> _leaderSeenAt = [];
     private long _servingSince = Instant.Never, _nextLog;
+    private string _waitingFor = "a leader that is supported by a quorum";
 
     /// <summary>Gets a value indicating whether the member has caught up. It never becomes false again.</summary>
     public bool HasCaughtUp { get; private set; }
 
     /// <summary>Gets what the member is still waiting for, or an empty string.</summary>
-    public string WaitingFor { get; private set; } = "a leader that is supported by a quorum";
+    public string WaitingFor => !HasCaughtUp && member.Formed && member.Sessions.Table.HoldBack is not null ? OldLocks : _waitingFor;
 
     private ClusterSurvey Survey => member.Health.Survey;
 
@@ -32,7 +36,7 @@ internal sealed class Readiness(Member member)
     public void Evaluate(Instant now)
     {
         if (_servingSince == Instant.Never) (_servingSince, _nextLog) = (now.Micros, now.Micros + LogIntervalMicros);
-        WaitingFor = ListFormat.JoinTruncated([.. Missing(now)], "; ");
+        _waitingFor = ListFormat.JoinTruncated([.. Missing(now)], "; ");
         HasCaughtUp = WaitingFor.Length == 0;
         if (HasCaughtUp || now.Micros < _nextLog) return;
         _nextLog = now.Micros + LogIntervalMicros;

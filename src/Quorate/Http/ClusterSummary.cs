@@ -50,6 +50,8 @@ internal static class ClusterSummary
         if (s.Leader == 0 && s.Term > 0)
             return (tooFew ? $"no leader: {Needed(s)}" : "no leader: an election is under way") + found + damage;
         if (tooFew) return $"this member is not serving: {Needed(s)}{found}{damage}";
+        if (s.WaitingFor == Runtime.Health.Readiness.OldLocks)
+            return $"the cluster was restored or recovered, and waits for {s.WaitingFor}: do not restart this member{found}{damage}";
         return s.Commit > s.Applied
             ? $"this member is not serving yet: it is {Text(s.Commit - s.Applied)} entries behind{found}{damage}"
             : $"this member is not serving: it has no contact with a leader that has a quorum{found}{damage}";

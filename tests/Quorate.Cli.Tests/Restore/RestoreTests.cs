@@ -59,6 +59,16 @@ public sealed class RestoreTests
     }
 
     [Fact]
+    public async Task The_status_explains_the_wait_after_a_restore()
+    {
+        await using var members = new TestMembers();
+        Restore(new ClusterRestore(members.Options("data")) { MaxLeaseMillis = 600_000 });
+        var member = members.Start(members.Options("data"));
+        await members.UntilAsync(async () => await member.StatusAsync() is { Leader: 1 });
+        Assert.Contains("waits for the locks of the old cluster", (await member.StatusAsync()).Summary, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_second_restore_continues_above_the_first()
     {
         await using var members = new TestMembers();
