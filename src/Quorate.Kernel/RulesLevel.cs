@@ -30,6 +30,9 @@ internal enum RulesLevel : byte
     /// <summary>Online backups, the revocation of sessions, and the deletion of any primitive by an administrator.</summary>
     V7 = 7,
 
+    /// <summary>The sasl and x509 ACL schemes, reconfig, and clusters that were imported from ZooKeeper.</summary>
+    V8 = 8,
+
     /// <summary>The highest level that this release implements.</summary>
-    Latest = V7,
+    Latest = V8,
 }

@@ -213,6 +213,8 @@ public sealed partial class QuorateOptions
     /// </summary>
     public bool EnforceQuota { get; set; }
 
+    internal CompatibilityOptions Compatibility { get; } = new();
+
     /// <summary>Gets or sets the size of each log segment file, in bytes.</summary>
     /// <remarks>A segment must be large enough for four log entries of the maximum size and a checkpoint record.</remarks>
     public int SegmentBytes { get; set; } = Limits.SegmentBytes;

@@ -134,6 +134,7 @@ public static class Settings
             SettingUnit.Millis, long.MaxValue, (o, v) => o.ContainerMaxNeverUsedIntervalMs = v, o => o.ContainerMaxNeverUsedIntervalMs)
                 with { Alias = nameof(QuorateOptions.ContainerMaxNeverUsedIntervalMs) },
         Flag("enforceQuota", "reject writes that would exceed a quota's hard limit", (o, v) => o.EnforceQuota = v, o => o.EnforceQuota),
+        .. CompatibilitySettings.All,
         Bytes("segmentBytes", "the size of each log segment file in bytes", (o, v) => o.SegmentBytes = (int)v, o => o.SegmentBytes),
         Bytes("snapshotDueBytes", "bytes written to the log before a snapshot is taken",
             (o, v) => o.SnapshotDueBytes = v, o => o.SnapshotDueBytes, long.MaxValue),
@@ -185,7 +186,7 @@ public static class Settings
     private static bool Is(Setting setting, string letters) =>
         SettingValues.Normalize(setting.Name) == letters || SettingValues.Normalize(setting.Alias) == letters;
 
-    private static Setting Text(string name, string value, string about, Action<QuorateOptions, string> put,
+    internal static Setting Text(string name, string value, string about, Action<QuorateOptions, string> put,
         Func<QuorateOptions, string> get) =>
         new(name, value, about, (o, v) =>
         {
@@ -213,7 +214,7 @@ public static class Settings
             return null;
         }, o => get(o).ToString(CultureInfo.InvariantCulture));
 
-    private static Setting Flag(string name, string about, Action<QuorateOptions, bool> put, Func<QuorateOptions, bool> get) =>
+    internal static Setting Flag(string name, string about, Action<QuorateOptions, bool> put, Func<QuorateOptions, bool> get) =>
         new(name, "true|false", about, (o, v) =>
         {
             if (SettingValues.Flag(v, out bool flag) is { } wrong) return wrong;

@@ -140,7 +140,7 @@ public sealed partial class ReleaseUpgradeTests
         member.Start();
         Assert.True(member.Child!.WaitForExit(60), "a2f511f serves a directory that follows newer rules\n" + member.Words());
         Assert.Equal(2, member.Child.ExitCode);
-        Assert.Contains("written by a newer version (format 9", member.Child.ErrText, StringComparison.Ordinal);
+        Assert.Contains("written by a newer version (format 10", member.Child.ErrText, StringComparison.Ordinal);
     }
 
     private static string StateOf(Member member) =>

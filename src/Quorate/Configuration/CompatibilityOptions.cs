@@ -1,0 +1,51 @@
+namespace Quorate;
+
+/// <summary>The options with which a member takes the place of a ZooKeeper server. <see cref="CompatibilitySettings"/> describes them.</summary>
+internal sealed class CompatibilityOptions
+{
+    public string JaasFile { get; set; } = "";
+
+    public string JaasSection { get; set; } = "Server";
+
+    public string SaslSuperUsers { get; set; } = "";
+
+    public string SaslSuperPassword { get; set; } = "";
+
+    public bool SaslAllowFailed { get; set; }
+
+    public string X509SuperUser { get; set; } = "";
+
+    public string RequiredAuthSchemes { get; set; } = "";
+
+    public bool CheckAcls { get; set; } = true;
+
+    public bool TlsOnClientPort { get; set; }
+
+    public string TlsMembersCertificate { get; set; } = "";
+
+    public string TlsMembersPassword { get; set; } = "";
+
+    public string TlsMembersAuthorityPassword { get; set; } = "";
+
+    public string AdminServer { get; set; } = "";
+
+    public string AdminServerPath { get; set; } = "/commands";
+
+    public string Prometheus { get; set; } = "";
+
+    public bool AllowReconfig { get; set; }
+
+    /// <summary>Gets or sets the <c>server.N</c> lines of zoo.cfg. Empty for a standalone server, and without a zoo.cfg.</summary>
+    public IReadOnlyList<ServerLine> Servers { get; set; } = [];
+
+    /// <summary>Gets or sets the number in ZooKeeper's <c>myid</c> file, if there is one.</summary>
+    public long? ServerId { get; set; }
+
+    /// <summary>Gets or sets ZooKeeper's <c>dataDir</c>. Empty without a zoo.cfg.</summary>
+    public string DataDir { get; set; } = "";
+
+    /// <summary>Gets or sets ZooKeeper's <c>dataLogDir</c>, which defaults to <see cref="DataDir"/>.</summary>
+    public string DataLogDir { get; set; } = "";
+
+    public bool Import { get; set; }
+}

@@ -1,0 +1,48 @@
+using static Quorate.Settings;
+
+namespace Quorate;
+
+/// <summary>Lists the settings behind <see cref="CompatibilityOptions"/>.</summary>
+internal static class CompatibilitySettings
+{
+    public static Setting[] All =>
+    [
+        Text("jaasFile", "FILE", "the JAAS file with the users of SASL DIGEST-MD5; empty: SASL is disabled",
+            (o, v) => o.Compatibility.JaasFile = v, o => o.Compatibility.JaasFile),
+        Text("jaasSection", "NAME", "the section of jaasFile that lists the users",
+            (o, v) => o.Compatibility.JaasSection = v, o => o.Compatibility.JaasSection),
+        Text("saslSuperUsers", "USER,...", "the SASL users that bypass all ACLs",
+            (o, v) => o.Compatibility.SaslSuperUsers = v, o => o.Compatibility.SaslSuperUsers),
+        Text("saslSuperPassword", "PASSWORD", "the password of the SASL user 'super', which bypasses all ACLs",
+            (o, v) => o.Compatibility.SaslSuperPassword = v, o => o.Compatibility.SaslSuperPassword)
+                with { IsSecret = true },
+        Flag("saslAllowFailed", "keep a connection open, without an identity, after its SASL login has failed",
+            (o, v) => o.Compatibility.SaslAllowFailed = v, o => o.Compatibility.SaslAllowFailed),
+        Text("x509SuperUser", "NAME", "the subject of the client certificate that bypasses all ACLs",
+            (o, v) => o.Compatibility.X509SuperUser = v, o => o.Compatibility.X509SuperUser),
+        Text("requiredAuthSchemes", "SCHEME,...", "refuse ZooKeeper clients that have not authenticated with one of these schemes",
+            (o, v) => o.Compatibility.RequiredAuthSchemes = v, o => o.Compatibility.RequiredAuthSchemes),
+        Flag("checkAcls", "check the ACLs of znodes; 'false' is ZooKeeper's skipACL=yes",
+            (o, v) => o.Compatibility.CheckAcls = v, o => o.Compatibility.CheckAcls),
+        Flag("tlsOnClientPort", "accept TLS as well as plain text at the 'zookeeper' address",
+            (o, v) => o.Compatibility.TlsOnClientPort = v, o => o.Compatibility.TlsOnClientPort),
+        Text("tlsMembersCertificate", "FILE", "a separate certificate and key for connections between members; default: tlsCertificate",
+            (o, v) => o.Compatibility.TlsMembersCertificate = v, o => o.Compatibility.TlsMembersCertificate),
+        Text("tlsMembersPassword", "PASSWORD", "the password of tlsMembersCertificate",
+            (o, v) => o.Compatibility.TlsMembersPassword = v, o => o.Compatibility.TlsMembersPassword)
+                with { IsSecret = true },
+        Text("tlsMembersAuthorityPassword", "PASSWORD", "the password of the file that tlsMembers names",
+            (o, v) => o.Compatibility.TlsMembersAuthorityPassword = v, o => o.Compatibility.TlsMembersAuthorityPassword)
+                with { IsSecret = true },
+        Text("adminServer", "HOST:PORT", "the listen address for ZooKeeper's AdminServer commands; empty: disabled",
+            (o, v) => o.Compatibility.AdminServer = v, o => o.Compatibility.AdminServer) with { IsServeOnly = true },
+        Text("adminServerPath", "PATH", "the path below which adminServer serves its commands",
+            (o, v) => o.Compatibility.AdminServerPath = v, o => o.Compatibility.AdminServerPath) with { IsServeOnly = true },
+        Text("prometheus", "HOST:PORT", "the listen address for metrics with ZooKeeper's names; empty: disabled",
+            (o, v) => o.Compatibility.Prometheus = v, o => o.Compatibility.Prometheus) with { IsServeOnly = true },
+        Flag("allowReconfig", "allow ZooKeeper clients to change the membership with reconfig",
+            (o, v) => o.Compatibility.AllowReconfig = v, o => o.Compatibility.AllowReconfig),
+        Flag("import", "form the cluster from the data of the ZooKeeper server that --zoo-cfg describes",
+            (o, v) => o.Compatibility.Import = v, o => o.Compatibility.Import) with { IsServeOnly = true },
+    ];
+}
