@@ -27,6 +27,24 @@ internal sealed class CompatibilityOptions
 
     public string TlsMembersAuthorityPassword { get; set; } = "";
 
+    public string TlsProtocols { get; set; } = "";
+
+    public string TlsCipherSuites { get; set; } = "";
+
+    public bool TlsVerifyClientHosts { get; set; }
+
+    public bool TlsReverseDns { get; set; }
+
+    public string TlsMembersProtocols { get; set; } = "";
+
+    public string TlsMembersCipherSuites { get; set; } = "";
+
+    public string TlsMembersClientAuth { get; set; } = "need";
+
+    public string TlsMembersVerifyHosts { get; set; } = "dialed";
+
+    public bool TlsMembersReverseDns { get; set; }
+
     public string AdminServer { get; set; } = "";
 
     public string AdminServerPath { get; set; } = "/commands";
