@@ -6,8 +6,11 @@ namespace Quorate.Kernel;
 /// </summary>
 internal static class Limits
 {
-    /// <summary>Maximum size of a log entry in bytes, including its session header. This limit also caps jute.maxbuffer.</summary>
+    /// <summary>Maximum size of a log entry in bytes, including its session header, unless LargeEntryBytes applies.</summary>
     public const int MaxEntryBytes = 4 * 1024 * 1024;
+
+    /// <summary>Maximum size of a log entry in a cluster that was formed with jute.maxbuffer above LargestRequestBytes.</summary>
+    public const int LargeEntryBytes = MaxJuteBufferBytes + (MaxEntryBytes - LargestRequestBytes);
 
     /// <summary>Size of a journal segment in bytes (storage.md §1.1).</summary>
     public const int SegmentBytes = 64 * 1024 * 1024;
@@ -72,8 +75,11 @@ internal static class Limits
     /// <summary>Maximum payload bytes that a leader has proposed but not yet committed.</summary>
     public const long MaxUncommittedBytes = 64L * 1024 * 1024;
 
-    /// <summary>Maximum size of a frame between members, in bytes.</summary>
-    public const int MaxFrameBytes = 8 * 1024 * 1024;
+    /// <summary>Maximum size of a frame between members, in bytes. Only a large log entry needs more than UsualFrameBytes.</summary>
+    public const int MaxFrameBytes = 12 * 1024 * 1024;
+
+    /// <summary>Maximum size of a frame that every release accepts, in bytes.</summary>
+    public const int UsualFrameBytes = 8 * 1024 * 1024;
 
     /// <summary>Maximum bytes queued for one peer. Further frames are dropped and reported as undelivered.</summary>
     public const long MaxPeerQueueBytes = 32L * 1024 * 1024;
@@ -84,8 +90,11 @@ internal static class Limits
     /// <summary>Maximum size of a client request in bytes, like ZooKeeper's jute.maxbuffer.</summary>
     public const int MaxRequestBytes = 0xfffff;
 
-    /// <summary>Highest allowed value of jute.maxbuffer. One log entry must hold a request with its header and credentials.</summary>
+    /// <summary>Size of the largest request that fits into MaxEntryBytes with its header and credentials.</summary>
     public const int LargestRequestBytes = MaxEntryBytes - (8 * 1024);
+
+    /// <summary>Highest allowed value of jute.maxbuffer.</summary>
+    public const int MaxJuteBufferBytes = 8 * 1024 * 1024;
 
     /// <summary>Maximum number of requests that may wait on one connection before the member stops reading it (sessions.md §7.2).</summary>
     public const int MaxParkedRequests = 64;

@@ -134,15 +134,17 @@ internal sealed record GroupProtocol(string Name, Func<IProtocolCore> MakeCore, 
             ServeWithoutLeaderMicros = options.ServeWithoutLeaderMicros, MaxEntryBytes = options.MaxEntryBytes,
             TrailingBytes = options.TrailingBytes, IsDurable = options.IsDurable,
             MaxInflightBytes = options.InflightBytes, MaxAppendBytes = options.AppendBytes,
-        }), () => new PrimaryBackupCodec());
+        }), () => new PrimaryBackupCodec(options.MaxEntryBytes));
 
     public static GroupProtocol Raft(RaftOptions options) =>
-        new(Bootstrap.BootstrapRecord.Raft, () => new RaftCore(options), () => new RaftCodec());
+        new(Bootstrap.BootstrapRecord.Raft, () => new RaftCore(options), () => new RaftCodec(options.MaxEntryBytes));
 
     public static GroupProtocol MultiPaxos(MultiPaxosOptions options) =>
-        new("multi-paxos", () => new MultiPaxosCore(options), () => new MultiPaxosCodec(), CountsByRule: true, EntriesAreVotes: true);
+        new("multi-paxos", () => new MultiPaxosCore(options), () => new MultiPaxosCodec(options.MaxEntryBytes),
+            CountsByRule: true, EntriesAreVotes: true);
 
-    public static GroupProtocol Zab(ZabOptions options) => new("zab", () => new ZabCore(options), () => new ZabCodec(), CountsByRule: true);
+    public static GroupProtocol Zab(ZabOptions options) =>
+        new("zab", () => new ZabCore(options), () => new ZabCodec(options.MaxEntryBytes), CountsByRule: true);
 
     /// <summary>Creates the protocol of a register group.</summary>
     public static GroupProtocol CasPaxos(CasPaxosOptions options) =>
@@ -151,7 +153,8 @@ internal sealed record GroupProtocol(string Name, Func<IProtocolCore> MakeCore, 
     /// <summary>Creates the protocol of a standalone ring, which stores nothing.</summary>
     public static GroupProtocol Ring(TotemOptions options) => new("totem", () => new AgreedCore(options), () => new TotemCodec());
 
-    public static GroupProtocol Totem(TotemOptions options) => new("totem", () => new TotemCore(options), () => new TotemCodec());
+    public static GroupProtocol Totem(TotemOptions options) =>
+        new("totem", () => new TotemCore(options), () => new TotemCodec(options.MaxEntryBytes));
 
     /// <summary>The overhead of an envelope, including its signature and length fields.</summary>
     public const int EnvelopeBytes = 256;

@@ -85,6 +85,9 @@ internal sealed class MemberOptions
     /// <summary>Gets this member's address in <see cref="Members"/>, or an empty string if it is not listed.</summary>
     public string ListedAddress => Members.FirstOrDefault(m => m.Id == Self).Address ?? "";
 
+    /// <summary>Gets a value indicating whether the member uses large log entries (<see cref="Bootstrap.RequestLimit"/>).</summary>
+    public bool LargeRequests => Sessions.MaxEntryBytes > Limits.MaxEntryBytes;
+
     /// <summary>Gets the rule that fits the members' write windows into the journal.</summary>
     public Membership.WindowCapacity Windows => new(
         Sessions.StreamWindowBytes, Sessions.MaxEntryBytes, Storage.SegmentBytes, Membership.WindowCapacity.ShrinksWith(Protocol.Name));

@@ -22,7 +22,7 @@ internal sealed class ClientLink : IDisposable
     /// <summary>Reads the first frame. Returns its size, 0 if it is incomplete, or -1 if it is invalid.</summary>
     public int Read(ReadOnlySpan<byte> bytes, out ReadOnlySpan<byte> body)
     {
-        var result = Frame.Read(bytes, IsEstablished ? Limits.MaxFrameBytes : MaxHandshakeBytes, out var kind, out body, out int size);
+        var result = Frame.Read(bytes, IsEstablished ? Limits.UsualFrameBytes : MaxHandshakeBytes, out var kind, out body, out int size);
         if (result != FrameReadResult.Complete) return result == FrameReadResult.Incomplete ? 0 : -1;
         if (kind != (IsEstablished ? FrameKind.Protocol : FrameKind.SealedHello)) return -1;
         if (!_opens) return size;

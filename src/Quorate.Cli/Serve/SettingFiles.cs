@@ -15,7 +15,7 @@ internal sealed class SettingFiles : IEventLog
     public static IReadOnlyList<string> Check(QuorateOptions options)
     {
         var room = new WindowCapacity(
-            Limits.StreamWindowBytes, Limits.MaxEntryBytes, options.SegmentBytes, WindowCapacity.ShrinksWith(options.Protocol));
+            options.EntryBytes, options.EntryBytes, options.SegmentBytes, WindowCapacity.ShrinksWith(options.Protocol));
         bool hasLog = GroupProtocol.Names.Contains(options.Protocol) && !options.IsRingAlone;
         if (hasLog && room.Validate(options.ParseMembers().Count) is { } tooSmall) throw new CommandException(tooSmall);
         var notes = new SettingFiles();

@@ -17,11 +17,16 @@ internal sealed record BootstrapRecord(long Number, ClusterConfiguration Configu
     public const string Raft = "raft";
 
     private const byte FormatRaft = 1, FormatWithProtocol = 2, FormatWithRules = 3;
+    private const byte LargeRequestsFlag = 0x80;
+
+    /// <summary>Gets a value indicating whether the cluster uses large log entries (<see cref="RequestLimit"/>).</summary>
+    public bool LargeRequests { get; init; }
 
     public byte[] Encode()
     {
         var w = new ByteWriter(256);
-        w.Byte(Rules.Length > 0 ? FormatWithRules : Protocol == Raft ? FormatRaft : FormatWithProtocol);
+        byte format = Rules.Length > 0 ? FormatWithRules : Protocol == Raft ? FormatRaft : FormatWithProtocol;
+        w.Byte(LargeRequests ? (byte)(format | LargeRequestsFlag) : format);
         w.Int64(Number);
         w.Sized(Configuration.Encode());
         if (Protocol != Raft || Rules.Length > 0) w.Text(Protocol);
@@ -33,13 +38,13 @@ internal sealed record BootstrapRecord(long Number, ClusterConfiguration Configu
     public static BootstrapRecord? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);
-        byte format = r.Byte();
+        int flags = r.Byte(), format = flags & ~LargeRequestsFlag;
         if (format is not (FormatRaft or FormatWithProtocol or FormatWithRules)) return null;
         long number = r.Int64();
         var configuration = ClusterConfiguration.Decode(r.Sized());
         string protocol = format == FormatRaft ? Raft : r.Text(), rules = format == FormatWithRules ? r.Text() : "";
         if (!r.Ok || configuration is null || configuration.Members.Any(static m => m.Id.Value is 0 or byte.MaxValue)) return null;
-        return new BootstrapRecord(number, configuration, protocol, rules);
+        return new BootstrapRecord(number, configuration, protocol, rules) { LargeRequests = flags != format };
     }
 
     /// <summary>
@@ -51,7 +56,7 @@ internal sealed record BootstrapRecord(long Number, ClusterConfiguration Configu
         get
         {
             var print = new Fingerprint();
-            print.Add(Encode());
+            print.Add((this with { LargeRequests = false }).Encode()); // a restored cluster chooses it after its id
             return print.Value | 1;
         }
     }
@@ -110,6 +115,7 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
                 print.Add((ulong)id.Value);
                 print.Add(Encoding.UTF8.GetBytes(address));
             }
+            if (options.LargeRequests) print.Add((ulong)Limits.LargeEntryBytes);
             if (options.Quorums.Rule != default) print.Add(Encoding.UTF8.GetBytes(options.Quorums.Text));
             return print.Value;
         }
@@ -117,7 +123,7 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
 
     private string[] Settings =>
         ["members " + string.Join(",", _listed.Select(m => $"{m.Id.Value}={m.Address}")), "protocol " + _protocol,
-            "quorums " + options.Quorums.Text];
+            "quorums " + options.Quorums.Text + (options.LargeRequests ? " and " + RequestLimit.Describe(isLarge: true) : "")];
 
     /// <summary>Gets the final record, or <see langword="null"/> until this member knows that all members have synced it.</summary>
     public BootstrapRecord? Formed { get; private set; }
@@ -132,7 +138,7 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
     {
         if (formed) Formed = stored;
         else if (given is not null) Complete(given);
-        else if (stored?.Protocol == _protocol) _offer = stored;
+        else if (stored?.Protocol == _protocol && stored.LargeRequests == options.LargeRequests) _offer = stored;
         if (Formed is null && _listed.Length == 1 && _listed[0].Id == _self)
             Complete(NextOffer(options.Quorums.ApplyTo([new ConfiguredMember(_self, ownDirectory, true, _listed[0].Address)])));
     }
@@ -230,7 +236,8 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
 #endif
         ;
 
-    private BootstrapRecord NextOffer(ClusterConfiguration configuration) => new((_offer?.Number ?? 0) + 1, configuration, _protocol);
+    private BootstrapRecord NextOffer(ClusterConfiguration configuration) =>
+        new((_offer?.Number ?? 0) + 1, configuration, _protocol) { LargeRequests = options.LargeRequests };
 
     /// <summary>Sends an offer once all members are linked and have the same list. Only the lowest id calls it.</summary>
     private void Propose()
@@ -269,6 +276,7 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
     private void OnOffer(in Sender from, ReadOnlySpan<byte> bytes, ClusterConfiguration present)
     {
         if (BootstrapRecord.Decode(bytes) is not { } offer || offer.Protocol != _protocol) return;
+        if (Formed is null && offer.LargeRequests != options.LargeRequests) return;
         if (Formed is not null)
         {
             SendFormedList(from, Formed, present);
@@ -307,6 +315,12 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
         {
             if (!_mismatchLogged) eventLog.Log(LogEvent.Setting, 2, $"member {from.Id.Value} belongs to a cluster that was formed with "
                 + $"the protocol {list.Protocol}; this member was started with {_protocol}. Restart it with --protocol {list.Protocol}");
+            _mismatchLogged = true;
+            return;
+        }
+        if (RequestLimit.Validate(list, options) is { } otherLimit)
+        {
+            if (!_mismatchLogged) eventLog.Log(LogEvent.Setting, 2, otherLimit);
             _mismatchLogged = true;
             return;
         }

@@ -36,7 +36,7 @@ internal sealed class NewCluster : IDisposable
         Recover(survivor.Root, _store, Configuration, RecoveryEpochs.OfRoot(_usedEpoch, RandomOffset));
         // An empty catalog needs the new epochs too: the first group may have been created after this copy was taken.
         if (survivor.Groups is { } groups) RecoverGroups(groups);
-        var formed = new BootstrapRecord(1, Configuration, survivor.Protocol);
+        var formed = new BootstrapRecord(1, Configuration, survivor.Protocol) { LargeRequests = survivor.LargeRequests };
         _store.Identity.Save(formed.ClusterId, formed.Encode(), formed: true);
         ClusterId = formed.ClusterId;
     }

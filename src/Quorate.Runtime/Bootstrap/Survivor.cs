@@ -26,6 +26,7 @@ internal sealed class Survivor : IDisposable
     public ReplicaId Self => _store.Identity.Self;
     public ulong ClusterId => _store.Identity.ClusterId;
     public string Protocol => Formed.Protocol;
+    public bool LargeRequests => Formed.LargeRequests;
 
     /// <summary>Gets the newest configuration in the directory.</summary>
     public ClusterConfiguration Configuration { get; private init; } = ClusterConfiguration.None;

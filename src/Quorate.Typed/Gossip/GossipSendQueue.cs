@@ -27,7 +27,7 @@ internal sealed class GossipSendQueue(IGossipHost host, byte peer, GossipLimits 
     public void Add(string group, uint epoch, byte[] message)
     {
         long limit = (GossipMessage)message[0] == GossipMessage.Changes ? limits.QueueBytes : 2L * limits.QueueBytes;
-        if (Bytes >= limit || message.Length + FrameOverhead > Limits.MaxFrameBytes) return;
+        if (Bytes >= limit || message.Length + FrameOverhead > Limits.UsualFrameBytes) return;
         _waiting.Enqueue((group, epoch, message));
         Bytes += message.Length + FrameOverhead;
     }

@@ -76,9 +76,13 @@ internal sealed class FirstStart(IDisk disk, RestoreDirectory directory) : IDisp
         if (level != options.Storage)
             throw new StorageRefusal($"{directory.Data} was restored with storage={level}, so this member would start without that data. "
                 + $"Set storage={level}");
-        CheckMembers(BootstrapRecord.Decode(restored.BootstrapState.Span)!.Configuration, options);
+        var cluster = BootstrapRecord.Decode(restored.BootstrapState.Span)!;
+        CheckMembers(cluster.Configuration, options);
         var storage = new StorageOptions { DataDirectory = directory.Data, Self = new ReplicaId((byte)options.Id), Level = restored.Level };
         using var identity = IdentityFile.Load(disk, StorePaths.Root(storage), storage);
+        // The restored cluster is new and no other member has seen it, so it can still choose its request limit.
+        cluster = cluster with { LargeRequests = RequestLimit.IsLarge(options.JuteMaxBuffer) };
+        identity.Save(identity.ClusterId, cluster.Encode(), formed: true);
         identity.RewindRun(RestoreDirectory.RestoreRun, disk.BootId);
     }
 

@@ -108,11 +108,9 @@ public sealed partial class QuorateOptions
         if (min > max)
             return string.Create(CultureInfo.InvariantCulture,
             $"minSessionTimeout: {min} must not be larger than maxSessionTimeout, which is {max}");
-        if (JuteMaxBuffer is < 1024 or > Limits.LargestRequestBytes)
-        {
-            string reason = $"a request becomes one log entry, which is limited to {Limits.MaxEntryBytes} bytes";
-            return InvalidValue("jute.maxbuffer", JuteMaxBuffer, $"bytes from 1024 to {Limits.LargestRequestBytes}: {reason}");
-        }
+        int largest = Runtime.Membership.WindowCapacity.ShrinksWith(Protocol) ? Limits.MaxJuteBufferBytes : Limits.LargestRequestBytes;
+        if (JuteMaxBuffer < 1024 || JuteMaxBuffer > largest)
+            return InvalidValue("jute.maxbuffer", JuteMaxBuffer, $"bytes from 1024 to {largest}: a request becomes one {Protocol} entry");
         if (SuperDigest.Length > 0 && !SuperDigest.Contains(':', StringComparison.Ordinal))
             return "DigestAuthenticationProvider.superDigest: the value is not allowed; it must be user:BASE64";
         if (ContainerCheckIntervalMs is < 1 or > 3_600_000)
@@ -124,7 +122,7 @@ public sealed partial class QuorateOptions
 
     private string? CheckSizes()
     {
-        long min = StorageOptions.MinSegmentBytes(Limits.MaxEntryBytes);
+        long min = StorageOptions.MinSegmentBytes(EntryBytes);
         if (SegmentBytes < min || SegmentBytes % Limits.BlockBytes != 0)
             return InvalidValue("segmentBytes", SegmentBytes,
                 string.Create(CultureInfo.InvariantCulture,

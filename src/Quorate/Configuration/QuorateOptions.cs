@@ -178,9 +178,11 @@ public sealed partial class QuorateOptions
         set => _fourLetterWords = string.Join(',', SettingValues.SplitList(value));
     }
 
-    /// <summary>Gets or sets the maximum request size in bytes, up to 4186112. The default is 1048575, as in ZooKeeper.</summary>
+    /// <summary>Gets or sets the maximum request size in bytes, up to 8388608. The default is 1048575, as in ZooKeeper.</summary>
     /// <remarks>If you raise the limit, also raise <c>jute.maxbuffer</c> in the ZooKeeper clients that read the larger znodes.</remarks>
     public int JuteMaxBuffer { get; set; } = Limits.MaxRequestBytes;
+
+    internal int EntryBytes => Runtime.Bootstrap.RequestLimit.EntryBytes(JuteMaxBuffer);
 
     /// <summary>
     /// Gets or sets the digest identity (<c>user:BASE64</c>) of the superuser, which bypasses all ACLs. By default there is none.
@@ -273,7 +275,7 @@ public sealed partial class QuorateOptions
     /// <summary>Returns the options for the protocol core.</summary>
     internal AgreementOptions Agreement() => new()
     {
-        Election = Enum.TryParse<ElectionKind>(Election, ignoreCase: true, out var kind) ? kind : ElectionKind.Fast,
+        Election = Enum.TryParse<ElectionKind>(Election, ignoreCase: true, out var kind) ? kind : ElectionKind.Fast, MaxEntryBytes = EntryBytes,
         ElectionTimeoutMicros = ElectionTimeoutMs * Instant.MicrosPerMilli, ElectionWaitMicros = ElectionWaitMs * Instant.MicrosPerMilli,
     };
 

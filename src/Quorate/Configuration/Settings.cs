@@ -117,7 +117,8 @@ public static class Settings
             + "crst and srst",
             (o, v) => o.FourLetterWords = v, o => o.FourLetterWords) with { Alias = nameof(QuorateOptions.FourLetterWords) },
         Bytes("jute.maxbuffer",
-            "the maximum request size in bytes, up to 4186112; for znodes above 1 MiB, set the same value on the clients",
+            "the maximum request size in bytes, up to 8388608; whether it exceeds 4186112 is fixed when the cluster is created; "
+            + "for znodes above 1 MiB, set the same value on the clients",
             (o, v) => o.JuteMaxBuffer = (int)v, o => o.JuteMaxBuffer),
         Text("DigestAuthenticationProvider.superDigest", "USER:BASE64", "the superuser's digest identity, which bypasses all ACLs",
             (o, v) => o.SuperDigest = v, o => o.SuperDigest) with { Alias = nameof(QuorateOptions.SuperDigest), IsSecret = true },

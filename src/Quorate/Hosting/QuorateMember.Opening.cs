@@ -191,11 +191,12 @@ public sealed partial class QuorateMember : IRunnable
                 DataDirectory = Path.GetFullPath(Options.Data), Self = self, SegmentBytes = Options.SegmentBytes,
                 Level = Enum.Parse<StorageLevel>(Options.Storage, ignoreCase: true), SnapshotDueBytes = Options.SnapshotDueBytes,
                 MayResetDirectory = Runtime.Membership.Membership.OthersAreAQuorum, IsSoleVoter = Runtime.Membership.Membership.IsAlone,
-                Prepared = _keyedIdentity is not null,
+                Prepared = _keyedIdentity is not null, MaxEntryBytes = Options.EntryBytes,
             },
             Sessions = new SessionOptions
             {
                 ServeWithoutLeaderMicros = serve, MaxTimeoutMillis = frontend.Negotiate(int.MaxValue),
+                MaxEntryBytes = Options.EntryBytes, StreamWindowBytes = Options.EntryBytes,
                 SweepMicros = Options.ContainerCheckIntervalMs * Instant.MicrosPerMilli,
                 // The per-minute limit, scaled to one sweep. At least 1, or a short interval would never delete anything.
                 SweepCount = (int)Math.Clamp(

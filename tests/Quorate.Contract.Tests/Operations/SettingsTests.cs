@@ -11,7 +11,7 @@ public sealed class SettingsTests
     /// <summary>The command <c>settings</c> checks a file as <c>serve</c> would, and opens no port.</summary>
     [Theory]
     [InlineData("id", 254, 255, 0, "1 to 254")]
-    [InlineData("jute.maxbuffer", 4_186_112, 4_186_113, 0, "4186112")]
+    [InlineData("jute.maxbuffer", 4_186_112, 4_186_113, 3, "4186112")]
     [InlineData("segmentBytes", 75_497_472, 75_497_472 - 4096, 9, "with 9 members it must be at least 75497472")]
     public void A_setting_is_accepted_at_its_limit_and_refused_past_it(string name, int atLimit, int pastLimit, int members, string reason)
     {
@@ -24,6 +24,13 @@ public sealed class SettingsTests
     {
         Commands.Run($"settings --config {FileOf("id", 1, 64, "raft")}").Expect(0);
         Commands.Run($"settings --config {FileOf("id", 1, 65, "raft")}").Expect(2, "at most 64 members");
+    }
+
+    [Fact]
+    public void Raft_allows_requests_of_8_MiB()
+    {
+        Commands.Run($"settings --config {FileOf("jute.maxbuffer", 8_388_608, 5, "raft")}").Expect(0);
+        Commands.Run($"settings --config {FileOf("jute.maxbuffer", 8_388_609, 5, "raft")}").Expect(2, "to 8388608");
     }
 
     [Fact]

@@ -15,7 +15,7 @@ public sealed class CommandLineTests
         Refusals.Refused(["serv"], "serv");
         Refusals.Refused(["tickTim"], Refusals.Serve(data, "--set", "tickTim=2000"));
         Refusals.Refused(["tickTime", "soon"], Refusals.Serve(data, "--set", "tickTime=soon"));
-        Refusals.Refused(["jute.maxbuffer", "4194304", "to 4186112"], Refusals.Serve(data, "--set", "jute.maxbuffer=4194304"));
+        Refusals.Refused(["jute.maxbuffer", "8388609", "to 8388608"], Refusals.Serve(data, "--set", "jute.maxbuffer=8388609"));
         Refusals.Refused(["segmentBytes"], Refusals.Serve(data, "--set", "segmentBytes=4096"));
         Refusals.Refused(["storage"], Refusals.Serve(data, "--storage", "paper"));
         Assert.False(Directory.Exists(data), "a refused start touched the data directory");

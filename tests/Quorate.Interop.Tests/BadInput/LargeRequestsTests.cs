@@ -6,7 +6,9 @@ namespace Quorate.Interop.Tests.BadInput;
 /// <summary>jute.maxbuffer, raised as far as it goes: a request becomes one log entry.</summary>
 public sealed class LargeRequestsTests
 {
-    private const int Largest = 4_186_112;
+    private const int Largest = 4_186_112, EightMebibytes = 8_388_608;
+    private static readonly byte[] s_large =
+        System.Security.Cryptography.RandomNumberGenerator.GetBytes(EightMebibytes - 8 - Op.CreateBody("/n0", [], Acl.Open, 0).Length);
 
     [InteropFact(Needs.Quorate)]
     public void The_largest_request_is_kept_over_a_kill_in_log_and_snapshot()
@@ -31,6 +33,84 @@ public sealed class LargeRequestsTests
         using var again = new RawSession(member.Port);
         for (var i = 0; i < 5; i++) Assert.Equal(data, new JuteReader(again.Must(Op.GetData, Op.PathWatch("/n" + i, false)).Body).Buffer());
         again.Close();
+    }
+
+    [InteropTheory(Needs.Quorate)]
+    [InlineData("raft", 5)] // five full windows do not fit into half a segment
+    [InlineData("zab", 3)]
+    [InlineData("multi-paxos", 3)]
+    public void A_new_cluster_replicates_requests_of_8_MiB(string protocol, int members)
+    {
+        using var ensemble = Ensemble.Start(zookeeper: false, members, new Setting { Protocol = protocol, More = Limit(EightMebibytes) });
+        var late = ensemble.Follower();
+        late.Kill();
+        using (var s = new RawSession(ensemble.Follower().Port))
+        {
+            for (var i = 0; i < 3; i++) _ = s.Must(Op.Create, Op.CreateBody("/n" + i, s_large, Acl.Open, 0));
+            s.Connection.Send(RawConnection.Request(99, Op.Create, Op.CreateBody("/m0", [.. s_large, 1], Acl.Open, 0)).AsSpan(0, 64));
+            Assert.Empty(s.Connection.ReadToEnd());
+        }
+        late.Start();
+        AssertHasLargeNode(late, "/n2");
+    }
+
+    [InteropFact(Needs.Quorate)]
+    public void A_cluster_keeps_its_limit_until_it_is_restored()
+    {
+        using var ensemble = Ensemble.Start(zookeeper: false, 1, new Setting { More = ["--set", "maxSessionTimeout=4000"] });
+        var member = (QuorateMember)ensemble[0];
+        BackUp(member, "small.qbk");
+        Refusals.Refused(["formed with jute.maxbuffer of at most 4186112"], Refusals.Serve(member.Data, Limit(Largest + 1)));
+        member.More = Limit(EightMebibytes);
+        Restore(member, "small.qbk");
+        using (var s = new RawSession(member.Port)) _ = s.Must(Op.Create, Op.CreateBody("/n0", s_large, Acl.Open, 0));
+        BackUp(member, "large.qbk");
+        Run(member, "recover", "--data", member.Data, "--yes");
+        Refusals.Refused(["formed with jute.maxbuffer above 4186112"], Refusals.Serve(member.Data, Limit(Largest)));
+        Restore(member, "large.qbk");
+        AssertHasLargeNode(member, "/n0");
+    }
+
+    [InteropFact(Needs.Quorate)]
+    public void A_member_with_the_usual_limit_does_not_join_a_cluster_with_the_large_one()
+    {
+        using var ensemble = Ensemble.Start(zookeeper: false, 3, new Setting { More = Limit(EightMebibytes) });
+        var member = (QuorateMember)ensemble.Follower();
+        member.Kill();
+        Directory.Delete(member.Data, recursive: true);
+        member.More = Limit(Largest);
+        member.Start();
+        Assert.True(SpinWait.SpinUntil(() => Said(member, "formed with jute.maxbuffer above 4186112"), 20_000), member.Words());
+        Assert.Equal("", member.Role());
+    }
+
+    private static string[] Limit(int bytes) => ["--set", "jute.maxbuffer=" + bytes];
+
+    private static void AssertHasLargeNode(Member member, string path)
+    {
+        member.WaitUntilServing(60);
+        using var s = new RawSession(member.Port);
+        Assert.True(s_large.AsSpan().SequenceEqual(new JuteReader(s.Must(Op.GetData, Op.PathWatch(path, false)).Body).Buffer()));
+    }
+
+    private static void BackUp(Member member, string file)
+    {
+        Run(member, "backup", file, "--servers", member.Address);
+        member.Kill();
+    }
+
+    private static void Restore(QuorateMember member, string file)
+    {
+        Directory.Delete(member.Data, recursive: true);
+        Run(member, "restore", file, "--data", member.Data);
+        member.Start();
+        member.WaitUntilServing(60);
+    }
+
+    private static void Run(Member member, params string[] arguments)
+    {
+        var (code, output, error) = Child.Run(member.Directory, [Mode.Quorate, .. arguments], 60);
+        Assert.True(code == 0, output + error);
     }
 
     private static bool Said(Member member, string what) =>

@@ -43,8 +43,8 @@ internal sealed record Znode(string Path, byte[]? Data, IReadOnlyList<ZnodeAcl> 
         string path = line.Text("path") ?? throw JsonFields.Missing("path");
         if (!IsPath(path)) throw new FormatException($"\"{path}\" is not a valid path");
         byte[]? data = line.Value();
-        if (data?.Length > Limits.LargestRequestBytes)
-            throw new FormatException($"the data has {data.Length} bytes. The limit is {Limits.LargestRequestBytes}");
+        if (data?.Length > Limits.MaxJuteBufferBytes)
+            throw new FormatException($"the data has {data.Length} bytes. The limit is {Limits.MaxJuteBufferBytes}");
         return new(path, data, line.Find("acl") is { } acl ? ReadAcl(acl) : [ZnodeAcl.Open])
         {
             Sequence = (int)(line.Number("sequence", 0, int.MaxValue) ?? 0),
