@@ -11,7 +11,16 @@ namespace Quorate.Kernel;
 /// <param name="Weight">The weight of its vote in weighted quorums. A member with weight 0 is never counted.</param>
 /// <param name="Zone">The member's zone in hierarchical quorums.</param>
 /// <param name="Key">The key that verifies its signatures in Byzantine fault-tolerant groups (pbft.md §17 H6).</param>
-public sealed record ConfiguredMember(ReplicaId Id, ulong Directory, bool Voter, string Address, bool Returning = false, byte Weight = 1, byte Zone = 0, PublicKey Key = default);
+public sealed record ConfiguredMember(ReplicaId Id, ulong Directory, bool Voter, string Address, bool Returning = false, byte Weight = 1, byte Zone = 0, PublicKey Key = default)
+{
+    /// <summary>Gets the member's ZooKeeper server line, if it has one. Use <see cref="ServerLine.Of"/> for its current role.</summary>
+    internal ServerLine? Server { get; init; }
+}
+
+/// <summary>The version of a configuration's server lines.</summary>
+/// <param name="Base">The version that clients saw before the configuration had server lines.</param>
+/// <param name="Changes">The number of times that the lines have changed, starting at 1; 0 if there are no lines.</param>
+internal readonly record struct EnsembleVersion(long Base, long Changes);
 
 /// <summary>
 /// How votes are counted (see Quorate.Protocols/Quorums). It is part of the configuration, because members that count differently could
@@ -47,7 +56,7 @@ internal sealed class ClusterConfiguration
     /// <summary>Gets the empty configuration, which a replica has before bootstrap.</summary>
     public static ClusterConfiguration None { get; } = new([]);
 
-    private const byte PlainFormat = 1, QuorumFormat = 2, KeyedFormat = 3;
+    private const byte PlainFormat = 1, QuorumFormat = 2, KeyedFormat = 3, ServersFormat = 4;
 
     public ClusterConfiguration(IEnumerable<ConfiguredMember> members, IEnumerable<ConfiguredMember>? outgoing = null, QuorumRule rule = default)
     {
@@ -62,6 +71,11 @@ internal sealed class ClusterConfiguration
     public ConfiguredMember[] Outgoing { get; }
 
     public QuorumRule Rule { get; }
+
+    public EnsembleVersion Version { get; init; }
+
+    /// <summary>Gets whether server lines are stored. Only the root has them, and they need <see cref="RulesLevel.V8"/>.</summary>
+    public bool HasServerLines => Version.Changes > 0;
 
     public int VoterCount => Members.Count(m => m.Voter);
 
@@ -81,15 +95,21 @@ internal sealed class ClusterConfiguration
     /// </summary>
     public bool IsVoter(ReplicaId id, ulong directory) => Find(id) is { Voter: true } m && m.Directory == directory;
 
-    public ClusterConfiguration With(ConfiguredMember member) => new(Members.Where(m => m.Id != member.Id).Append(member), Outgoing, Rule);
+    public ClusterConfiguration With(ConfiguredMember member) => new(Members.Where(m => m.Id != member.Id).Append(member), Outgoing, Rule)
+    {
+        Version = HasServerLines && Find(member.Id) is { } old && ServerLine.Of(old) == ServerLine.Of(member) ? Version : NextVersion,
+    };
 
-    public ClusterConfiguration Without(ReplicaId id) => new(Members.Where(m => m.Id != id), Outgoing, Rule);
+    public ClusterConfiguration Without(ReplicaId id) => new(Members.Where(m => m.Id != id), Outgoing, Rule) { Version = NextVersion };
+
+    /// <summary>Gets the version for a successor of this configuration that has different server lines.</summary>
+    public EnsembleVersion NextVersion => HasServerLines ? Version with { Changes = Version.Changes + 1 } : default;
 
     public byte[] Encode()
     {
         // Unweighted majorities keep the original format.
         bool ruled = Rule != default || Members.Concat(Outgoing).Any(m => m.Weight != 1 || m.Zone != 0), keyed = Members.Concat(Outgoing).Any(m => !m.Key.IsNone);
-        byte format = keyed ? KeyedFormat : ruled ? QuorumFormat : PlainFormat;
+        byte format = keyed ? KeyedFormat : HasServerLines ? ServersFormat : ruled ? QuorumFormat : PlainFormat;
         var w = new ByteWriter(64);
         w.Byte(format);
         if (format != PlainFormat)
@@ -100,6 +120,11 @@ internal sealed class ClusterConfiguration
         }
         Write(w, Members, format);
         Write(w, Outgoing, format);
+        if (format == ServersFormat)
+        {
+            w.Int64(Version.Base);
+            w.Int64(Version.Changes);
+        }
         return w.Written.ToArray();
     }
 
@@ -108,11 +133,13 @@ internal sealed class ClusterConfiguration
     {
         var r = new ByteReader(bytes);
         byte format = r.Byte();
-        if (format is not (PlainFormat or QuorumFormat or KeyedFormat)) return null;
+        if (format is not (PlainFormat or QuorumFormat or KeyedFormat or ServersFormat)) return null;
         var rule = format != PlainFormat ? new QuorumRule((QuorumKind)r.Byte(), r.Byte(), r.Byte()) : default;
         var members = Read(ref r, format);
         var outgoing = Read(ref r, format);
-        return r.Ok && r.AtEnd && rule.Kind <= QuorumKind.Byzantine ? new ClusterConfiguration(members, outgoing, rule) : null;
+        var version = format == ServersFormat ? new EnsembleVersion(r.Int64(), r.Int64()) : default;
+        return r.Ok && r.AtEnd && rule.Kind <= QuorumKind.Byzantine
+            ? new ClusterConfiguration(members, outgoing, rule) { Version = version } : null;
     }
 
     public override string ToString() => string.Join(",", Members.Select(m => $"{m.Id.Value}{(m.Voter ? "" : "(learner)")}={m.Address}"));
@@ -130,6 +157,7 @@ internal sealed class ClusterConfiguration
             w.Byte(m.Weight);
             w.Byte(m.Zone);
             if (format == KeyedFormat) w.Bytes(m.Key.ToBytes());
+            if (format == ServersFormat) ServerLine.Write(w, m);
         }
     }
 
@@ -145,6 +173,7 @@ internal sealed class ClusterConfiguration
             var member = new ConfiguredMember(id, directory, (flags & 1) != 0, address, (flags & 2) != 0);
             if (format != PlainFormat) member = member with { Weight = r.Byte(), Zone = r.Byte() };
             if (format == KeyedFormat && r.Bytes(PublicKey.Bytes) is { Length: PublicKey.Bytes } key) member = member with { Key = PublicKey.Of(key) };
+            if (format == ServersFormat) member = member with { Server = ServerLine.Read(ref r, member) };
             members[i] = member;
         }
         return members;

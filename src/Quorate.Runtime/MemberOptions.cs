@@ -13,6 +13,15 @@ internal sealed class MemberOptions
     /// <summary>Gets the peer address of every member, including this one. After bootstrap, the list is used only for dialing.</summary>
     public required IReadOnlyList<(ReplicaId Id, string Address)> Members { get; init; }
 
+    /// <summary>Gets the ZooKeeper server line of each of <see cref="Members"/>, sorted by member id, or an empty list.</summary>
+    public IReadOnlyList<ServerLine> Servers { get; init; } = [];
+
+    /// <summary>Gets the version that ZooKeeper gave to <see cref="Servers"/>, or 0.</summary>
+    public long ServersVersion { get; init; }
+
+    /// <summary>Determines whether a member is listed as an observer, which takes no part in bootstrap.</summary>
+    public bool IsObserver(ReplicaId id) => Servers.Any(s => s.MemberId == id && s.IsObserver);
+
     /// <summary>Gets the listen address for peers, or null if this member is alone.</summary>
     public string? PeerAddress { get; init; }
 
@@ -82,8 +91,9 @@ internal sealed class MemberOptions
     /// <summary>Gets a value indicating whether invariants are checked after every step, as in simulation and debug builds.</summary>
     public bool CheckInvariants { get; init; }
 
-    /// <summary>Gets this member's address in <see cref="Members"/>, or an empty string if it is not listed.</summary>
-    public string ListedAddress => Members.FirstOrDefault(m => m.Id == Self).Address ?? "";
+    /// <summary>Gets this member's address in <see cref="Members"/>, or an empty string if peers cannot dial it there.</summary>
+    public string ListedAddress =>
+        Servers.Any(s => s.MemberId == Self && s.IsWildcard) ? "" : Members.FirstOrDefault(m => m.Id == Self).Address ?? "";
 
     /// <summary>Gets a value indicating whether the member uses large log entries (<see cref="Bootstrap.RequestLimit"/>).</summary>
     public bool LargeRequests => Sessions.MaxEntryBytes > Limits.MaxEntryBytes;

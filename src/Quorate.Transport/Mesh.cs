@@ -32,7 +32,7 @@ internal sealed partial class Mesh
         _jitter = new Prng(identity.Directory ^ ((uint)identity.Run * 0x9E3779B97F4A7C15) ^ identity.Self.Value);
     }
 
-    public MeshIdentity Identity => _identity;
+    public MeshIdentity Identity { get => _identity; set => _identity = value; }
 
     /// <summary>Gets the latest time for the next <see cref="Poll"/>. Read it after all other calls of the turn.</summary>
     public long NextWake => _nextWake;

@@ -89,7 +89,8 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
 {
     private readonly ReplicaId _self = options.Self;
     private readonly string _protocol = options.Protocol.Name;
-    private readonly (ReplicaId Id, string Address)[] _listed = [.. options.Members.OrderBy(m => m.Id)];
+    private readonly (ReplicaId Id, string Address)[] _listed = [.. options.Members.Where(m => !options.IsObserver(m.Id)).OrderBy(m => m.Id)];
+    private readonly ServerAgreement _servers = new(options);
     private readonly PeerState[] _peers = new PeerState[256];
     private BootstrapRecord? _offer;
     private long _next;
@@ -113,7 +114,7 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
             foreach (var (id, address) in _listed)
             {
                 print.Add((ulong)id.Value);
-                print.Add(Encoding.UTF8.GetBytes(address));
+                print.Add(Encoding.UTF8.GetBytes(_servers.Setting is null ? address : "server")); // ServerAgreement compares those
             }
             if (options.LargeRequests) print.Add((ulong)Limits.LargeEntryBytes);
             if (options.Quorums.Rule != default) print.Add(Encoding.UTF8.GetBytes(options.Quorums.Text));
@@ -122,7 +123,7 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
     }
 
     private string[] Settings =>
-        ["members " + string.Join(",", _listed.Select(m => $"{m.Id.Value}={m.Address}")), "protocol " + _protocol,
+        [_servers.Setting ?? "members " + string.Join(",", _listed.Select(m => $"{m.Id.Value}={m.Address}")), "protocol " + _protocol,
             "quorums " + options.Quorums.Text + (options.LargeRequests ? " and " + RequestLimit.Describe(isLarge: true) : "")];
 
     /// <summary>Gets the final record, or <see langword="null"/> until this member knows that all members have synced it.</summary>
@@ -140,7 +141,7 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
         else if (given is not null) Complete(given);
         else if (stored?.Protocol == _protocol && stored.LargeRequests == options.LargeRequests) _offer = stored;
         if (Formed is null && _listed.Length == 1 && _listed[0].Id == _self)
-            Complete(NextOffer(options.Quorums.ApplyTo([new ConfiguredMember(_self, ownDirectory, true, _listed[0].Address)])));
+            Complete(NextOffer(Configure([new ConfiguredMember(_self, ownDirectory, true, _listed[0].Address)])));
     }
 
     public void OnLinkUp(ReplicaId peer, ulong directory)
@@ -216,7 +217,7 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
         ref var h = ref _peers[from.Id.Value];
         h.Up = true;
         h.Directory = from.Directory;
-        h.SameList = listHash == ListHash;
+        h.SameList = _servers.Accept(from.Id, settings) && listHash == ListHash;
         if (h.SameList || _mismatchLogged) return;
         _mismatchLogged = true;
         eventLog.Log(LogEvent.Waiting, 2,
@@ -225,6 +226,7 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
 
     private string DescribeMismatch(string[] theirs)
     {
+        if (_servers.Conflict is { } conflict) return conflict;
         if (theirs.Length == 0) return $"different settings from this member, which has {string.Join("; ", Settings)}";
         var (there, here) = (theirs.Except(Settings), Settings.Except(theirs));
         return $"{string.Join("; ", there)}, but this member was started with {string.Join("; ", here)}";
@@ -253,11 +255,13 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
             members[i] = new ConfiguredMember(id, id == _self ? ownDirectory : here ? h.Directory : 0, true, address);
         }
         if (present < (WithQuorum ? _listed.Length / 2 + 1 : _listed.Length)) return;
-        var configuration = options.Quorums.ApplyTo(members);
+        var configuration = Configure(members);
         if ((_offer is null || !_offer.Members.SequenceEqual(configuration.Members)) && !Offer(NextOffer(configuration))) return;
         foreach (var (id, _) in _listed)
             if (id != _self && !_peers[id.Value].Accepted) SendList(id, BootstrapFrame.Offer, _offer!);
     }
+
+    private ClusterConfiguration Configure(ConfiguredMember[] voters) => _servers.Describe(options.Quorums.ApplyTo(voters));
 
     private bool Offer(BootstrapRecord offer)
     {

@@ -126,7 +126,8 @@ internal sealed class NewCluster : IDisposable
         var members = former.Members.Where(m => m.Id != self).Select(m =>
             m with { Directory = 0, Voter = false, Returning = m.Voter || m.Returning })
             .Append(own with { Directory = directory, Voter = true, Returning = false }).ToList();
-        var next = new ClusterConfiguration(members, rule: former.Rule);
-        return QuorumSystem.Validate(next) is null ? next : new ClusterConfiguration(members.Select(m => m with { Weight = 1, Zone = 0 }));
+        var next = new ClusterConfiguration(members, rule: former.Rule) { Version = former.NextVersion };
+        return QuorumSystem.Validate(next) is null ? next
+            : new ClusterConfiguration(members.Select(m => m with { Weight = 1, Zone = 0 })) { Version = next.Version };
     }
 }

@@ -267,8 +267,14 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         if (_peersCurrent && _peersIndex == index) return;
         _peersCurrent = true;
         _peersIndex = index;
-        _member!.Mesh.SetPeers(
-            PeerAddresses.Of(Options.Self, (logged?.Configuration ?? Configuration).Members, _notifier!.RecentlyRemoved, Options.Members));
+        var (mesh, configuration) = (_member!.Mesh, logged?.Configuration ?? Configuration);
+        mesh.SetPeers(PeerAddresses.Of(Options.Self, configuration.Members, _notifier!.RecentlyRemoved, Options.Members));
+        if (!configuration.HasServerLines) return;
+
+        // No older release can read this configuration, so an absent observer need not confirm the level.
+        _member.Rules.OnApplied(RulesLevel.V8);
+        if (Options.ListedAddress.Length == 0 && configuration.Find(Options.Self) is { } own)
+            mesh.Identity = mesh.Identity with { Address = own.Address };
     }
 
     /// <summary>
@@ -279,7 +285,18 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     {
         if (_listCompared || !Sessions.Serving) return;
         _listCompared = true;
-        if (Options.ListedAddress.Length > 0) CompareLists(); // otherwise it was started without a list
+        if (Options.Servers.Count > 0) CompareServers();
+        else if (Options.ListedAddress.Length > 0) CompareLists(); // otherwise it was started without a list
+    }
+
+    private void CompareServers()
+    {
+        var recorded = Array.ConvertAll(Configuration.Members, ServerLine.Of);
+        if (recorded.Length == Options.Servers.Count && Options.Servers.All(listed => Array.Exists(recorded,
+            s => s.MemberId == listed.MemberId && s.IsObserver == listed.IsObserver && (listed.IsWildcard || s.HasAddressOf(listed)))))
+            return;
+        _member!.Notes.Log(LogEvent.Setting, 2, "server.N: the lines that this member was started with differ from the recorded "
+            + $"configuration, {string.Join(',', recorded.AsEnumerable())}. The recorded configuration applies; update the file");
     }
 
     private void CompareLists()

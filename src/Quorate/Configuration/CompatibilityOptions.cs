@@ -56,6 +56,9 @@ internal sealed class CompatibilityOptions
     /// <summary>Gets or sets the <c>server.N</c> lines of zoo.cfg. Empty for a standalone server, and without a zoo.cfg.</summary>
     public IReadOnlyList<ServerLine> Servers { get; set; } = [];
 
+    /// <summary>Gets or sets the version of ZooKeeper's dynamic configuration file, or 0.</summary>
+    public long ConfigVersion { get; set; }
+
     /// <summary>Gets or sets the number in ZooKeeper's <c>myid</c> file, if there is one.</summary>
     public long? ServerId { get; set; }
 

@@ -185,7 +185,8 @@ public sealed partial class QuorateMember : IRunnable
             Groups = Options.WantedGroups(), Labels = Options.ParsedLabels(), Release = QuorateVersion.Text,
             HttpLogin = _users?.Http.Hash ?? "", MemorySeeds = _firstStart?.MemorySeeds ?? [],
             Protocol = GroupProtocol.Find(Options.Protocol, agreement with { Rules = _keyedIdentity?.Group.Rules ?? new() })!,
-            Quorums = QuorumChoice.Parse(Options.Quorums, [.. members.Select(static m => m.Id)], out _)!,
+            Quorums = QuorumChoice.Parse(Options.Quorums, ServerList.VotersOf(Options), out _)!,
+            Servers = ServerList.Of(Options), ServersVersion = Options.Compatibility.ConfigVersion,
             Storage = new StorageOptions
             {
                 DataDirectory = Path.GetFullPath(Options.Data), Self = self, SegmentBytes = Options.SegmentBytes,
