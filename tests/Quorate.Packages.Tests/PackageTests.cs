@@ -22,7 +22,7 @@ public class PackageTests(Outside outside)
         Assert.Equal("Apache-2.0", Of(about, "license"));
         Assert.Equal("README.md", Of(about, "readme"));
         foreach (string said in new[] { "description", "authors", "tags", "releaseNotes" }) Assert.NotEqual("", Of(about, said));
-        Assert.Equal([$"Quorate.Client [{VersionOf("Quorate")}]"], Dependencies(about));
+        Assert.Equal([$"Quorate.Client [{VersionOf("Quorate")}]", "Snappier 1.3.2"], Dependencies(about));
     }
 
     /// <summary>It runs wherever .NET does: what it needs beside its own assemblies are a few abstractions.</summary>
