@@ -46,6 +46,12 @@ jobs:
           dotnet-version: |
             8.0.x
             10.0.x
+      - name: Install Spark and Flink
+        if: matrix.arguments == '--full Interop'
+        run: |
+          apt-get install -q -y --no-install-recommends python3-pip
+          pip install --no-deps --target /opt/systems pyspark==4.1.2 apache-flink-libraries==2.1.0
+          echo QUORATE_INTEROP_SYSTEMS=/opt/systems >>"$GITHUB_ENV"
       - name: Test
         shell: bash
         env:

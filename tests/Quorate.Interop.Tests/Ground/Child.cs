@@ -82,6 +82,15 @@ internal sealed partial class Child : IDisposable
 
     public bool WaitForExit(double seconds) => _process.WaitForExit((int)(seconds * 1000));
 
+    public void WaitForOutput(string text) => WaitUntil(() => (OutText + ErrText).Contains(text, StringComparison.Ordinal), $"\"{text}\"");
+
+    /// <summary>Waits for a condition that the process brings about. Fails if the process exits first.</summary>
+    public void WaitUntil(Func<bool> condition, string what)
+    {
+        for (var end = DateTime.UtcNow.AddSeconds(120); !condition() && !HasExited && DateTime.UtcNow < end;) Thread.Sleep(50);
+        Assert.True(condition(), $"{Out} does not show {what}:\n{string.Concat((OutText + ErrText).TakeLast(4000))}");
+    }
+
     /// <summary>SIGKILL, and back only when the process is gone.</summary>
     public void KillHard()
     {

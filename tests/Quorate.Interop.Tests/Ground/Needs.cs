@@ -29,6 +29,7 @@ public enum Needs
     Systemd = 32768,
     /// <summary>Network and mount namespaces, and the tools that the tests use in them.</summary>
     Namespaces = 65536 | Root,
+    SparkAndFlink = 1 << 20,
 }
 
 internal static class Missing
@@ -74,6 +75,8 @@ internal static class Missing
             return "needs a build of the release before groups (./test makes it from git's history)";
         if (needs.HasFlag(Needs.Release) && !Directory.Exists(Mode.Release))
             return "needs a build of a2f511f (./test --all makes it from git's history)";
+        if (needs.HasFlag(Needs.SparkAndFlink) && !(Directory.Exists(Java.SparkHome) && Directory.Exists(Java.FlinkHome)))
+            return "needs Spark and Flink (tests/find-spark-and-flink)";
         if (needs.HasFlag(Needs.Root) && Environment.UserName != "root") return "needs root";
         string[] path = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':');
         return s_programs.Where(p => needs.HasFlag(p.Need) && !path.Any(folder => File.Exists(Path.Combine(folder, p.Name))))
