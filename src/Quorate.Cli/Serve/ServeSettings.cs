@@ -33,7 +33,8 @@ internal static class ServeSettings
             foreach (string set in sets) reader.Apply([Parse(set)]);
             reader.Apply(flags);
             // Otherwise the HTTP port would bypass the permissions of the client port.
-            if (options.Users.Length > 0 && !reader.IsGiven("httpChanges")) options.HttpChanges = "operator";
+            bool isProtected = options.Users.Length > 0 || !Hosting.AuthenticationSettings.IsHttpOpen(options);
+            if (isProtected && !reader.IsGiven("httpChanges")) options.HttpChanges = "operator";
             if (RestoreDirectory.MemberIn(options.Data) is var (id, protocol))
             {
                 if (!reader.IsGiven("id")) options.Id = id;

@@ -23,6 +23,7 @@ internal sealed class SettingFiles : IEventLog
         {
             _ = MemberTls.Open(options, notes);
             if (options.Users.Length > 0) _ = new UsersFile(options.Users, notes, static action => action());
+            _ = AuthenticationSettings.Open(options, notes);
             if (options.Keys.Length > 0) _ = KeyedIdentity.ReadGroup(options);
         }
         catch (QuorateConfigurationException wrong)

@@ -153,6 +153,9 @@ internal abstract class Connection
     /// <summary>Gets the common name of the remote certificate, or an empty string if none was presented.</summary>
     public string Certificate { get; init; } = "";
 
+    /// <summary>Gets or sets the subject of the remote certificate in Java's format, or an empty string if none was presented.</summary>
+    public string Subject { get; set; } = "";
+
     public IConnectionOwner? Owner { get; set; }
 
     /// <summary>Gets the send buffer. Append to it and call <see cref="Flush"/>; it is sent once, at the end of the turn.</summary>

@@ -23,8 +23,8 @@ internal static class AccessRules
     /// Normalizes a requested list: drops duplicates and replaces <c>auth</c> with the connection's ids. Returns false (InvalidACL) if the
     /// list is invalid or grows beyond <paramref name="maxBytes"/>.
     /// </summary>
-    public static bool Normalize(
-        ReadOnlySpan<byte> requested, ReadOnlySpan<byte> identities, IdentitySource source, byte rules, int maxBytes, ByteWriter into)
+    public static bool Normalize(ReadOnlySpan<byte> requested, ReadOnlySpan<byte> identities, IdentitySource source, TreeOptions options,
+        int maxBytes, ByteWriter into)
     {
         var list = new AclReader(requested);
         if (list.Count is 0 or > TreeRequests.MaxAclEntries) return false;
@@ -41,8 +41,8 @@ internal static class AccessRules
                 count += added;
                 continue;
             }
-            if (!IsSatisfiable(list.Scheme, list.Id, source)
-                && (rules > TreeOptions.FirstRules || !WasAcceptedByFirstRules(list.Scheme, list.Id))) return false;
+            if (!IsSatisfiable(list.Scheme, list.Id, source, options.Schemes)
+                && (options.Rules > TreeOptions.FirstRules || !WasAcceptedByFirstRules(list.Scheme, list.Id))) return false;
             TreeRequests.Acl(into, list.Perms, list.Scheme, list.Id);
             count++;
         }
@@ -106,11 +106,13 @@ internal static class AccessRules
     }
 
     /// <summary>
-    /// Checks whether any client can have the identity that an entry names. SASL and X.509 identities do not exist here, and ZooKeeper
-    /// without a provider for them also rejects them.
+    /// Checks whether any client can have the identity that an entry names. SASL and X.509 identities exist only if their scheme is
+    /// enabled, as in ZooKeeper.
     /// </summary>
-    public static bool IsSatisfiable(ReadOnlySpan<byte> scheme, ReadOnlySpan<byte> id, IdentitySource source)
+    public static bool IsSatisfiable(ReadOnlySpan<byte> scheme, ReadOnlySpan<byte> id, IdentitySource source, AclSchemes enabled = default)
     {
+        if (scheme.SequenceEqual("sasl"u8)) return enabled.HasFlag(AclSchemes.Sasl) && FirstRules.Accepts(scheme, id);
+        if (scheme.SequenceEqual("x509"u8)) return enabled.HasFlag(AclSchemes.X509) && FirstRules.Accepts(scheme, id);
         if (scheme.SequenceEqual("world"u8)) return id.SequenceEqual("anyone"u8);
         if (scheme.SequenceEqual("digest"u8)) return IsDigest(id);
         if (scheme.SequenceEqual("ip"u8)) return !IsDottedV6(id) && TryNet(id, out _, out _, out _);
@@ -120,14 +122,14 @@ internal static class AccessRules
     /// <summary>
     /// Checks whether a list grants Admin only to identities that no client can have. Only the first release accepted such lists.
     /// </summary>
-    public static bool HasNoUsableAdmin(ReadOnlySpan<byte> list, IdentitySource source)
+    public static bool HasNoUsableAdmin(ReadOnlySpan<byte> list, IdentitySource source, AclSchemes enabled)
     {
         bool names = false;
         var entries = new AclReader(list);
         while (entries.Next())
         {
             if ((entries.Perms & TreePerms.Admin) == 0) continue;
-            if (IsSatisfiable(entries.Scheme, entries.Id, source)) return false;
+            if (IsSatisfiable(entries.Scheme, entries.Id, source, enabled)) return false;
             names = true;
         }
         return names;

@@ -157,7 +157,7 @@ internal sealed partial class DataTree
     private bool Normalize(ReadOnlySpan<byte> requested, in Requester requester)
     {
         _acl.Clear();
-        return AccessRules.Normalize(requested, requester.Identities, requester.Source, _options.Rules, requester.MaxBytes, _acl);
+        return AccessRules.Normalize(requested, requester.Identities, requester.Source, _options, requester.MaxBytes, _acl);
     }
 
     /// <summary>
@@ -265,7 +265,7 @@ internal sealed partial class DataTree
     private bool MayRepairAcl(in Requester requester, ReadOnlySpan<byte> path, PendingNodeState node)
     {
         if (!_options.IsByzantine || _options.Rules == TreeOptions.FirstRules) return false;
-        while (!TreePaths.IsRoot(path) && AccessRules.HasNoUsableAdmin(_access.BytesOf(node.Access), requester.Source))
+        while (!TreePaths.IsRoot(path) && AccessRules.HasNoUsableAdmin(_access.BytesOf(node.Access), requester.Source, _options.Schemes))
         {
             path = TreePaths.Parent(path);
             if (!TryLookUp(path, out _, out node)) return false;

@@ -1,8 +1,8 @@
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
-/// Recognizes access list entries that the first release accepted although no client can have their identity. A group that still follows
-/// those rules must accept them too, or its replicas would diverge.
+/// Recognizes well-formed <c>sasl</c> and <c>x509</c> entries. The first release accepted them without the scheme being enabled. A group
+/// that still follows those rules must accept them too, or its replicas would diverge.
 /// </summary>
 internal static class FirstRules
 {

@@ -34,6 +34,25 @@ internal static class Identities
 
     public static IdentityReader Read(ReadOnlySpan<byte> blob) => new(blob);
 
+    public static ushort CountOf(ReadOnlySpan<byte> blob) => BinaryPrimitives.ReadUInt16LittleEndian(blob);
+
+    /// <summary>Returns the first id of a scheme, or null if there is none.</summary>
+    public static string? Find(ReadOnlySpan<byte> blob, ReadOnlySpan<byte> scheme)
+    {
+        for (var reader = Read(blob); reader.Next();)
+            if (reader.Scheme.SequenceEqual(scheme)) return Encoding.UTF8.GetString(reader.Id);
+        return null;
+    }
+
+    /// <summary>Returns a copy with a pair appended, or the same blob if it has the pair or is full.</summary>
+    public static byte[] With(byte[] blob, string scheme, string id)
+    {
+        var pairs = new List<(string Scheme, string Id)>();
+        for (var reader = Read(blob); reader.Next();)
+            pairs.Add((Encoding.UTF8.GetString(reader.Scheme), Encoding.UTF8.GetString(reader.Id)));
+        return pairs.Contains((scheme, id)) || pairs.Count >= MaxPairs ? blob : Encode([.. pairs, (scheme, id)]);
+    }
+
     private static void Text(ByteWriter w, string text)
     {
         var bytes = Encoding.UTF8.GetBytes(text).AsSpan();

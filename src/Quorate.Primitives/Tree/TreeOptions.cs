@@ -1,5 +1,15 @@
 namespace Quorate.Primitives.Tree;
 
+/// <summary>The optional schemes that access lists may name.</summary>
+[Flags]
+internal enum AclSchemes : byte
+{
+    None = 0,
+    Sasl = 1,
+    X509 = 2,
+    All = Sasl | X509,
+}
+
 /// <summary>The settings that prepare and the access checks of reads use. Apply uses none of them (sessions.md §2).</summary>
 internal sealed record TreeOptions
 {
@@ -36,6 +46,12 @@ internal sealed record TreeOptions
     /// </summary>
     public bool IsByzantine { get; init; }
 
+    /// <summary>
+    /// Gets the optional schemes that are enabled. They are encoded only if there are any, so members without them agree with older
+    /// releases, and a group adopts them only when every member implements <see cref="RulesLevel.V8"/> (access.md §6).
+    /// </summary>
+    public AclSchemes Schemes { get; init; }
+
     public byte[] Encode()
     {
         var w = new ByteWriter(16);
@@ -44,6 +60,7 @@ internal sealed record TreeOptions
         w.Bool(SkipAcl);
         w.Int64(ContainerMaxNeverUsedMillis);
         if (Rules > FirstRules) w.Bool(EnforceQuota);
+        if (Schemes != AclSchemes.None) w.Byte((byte)Schemes);
         return w.Written.ToArray();
     }
 
@@ -56,8 +73,8 @@ internal sealed record TreeOptions
         var options = new TreeOptions
         {
             Rules = rules, ExtendedTypes = r.Bool(), SkipAcl = r.Bool(), ContainerMaxNeverUsedMillis = r.Int64(),
-            EnforceQuota = rules > FirstRules && r.Bool(),
+            EnforceQuota = rules > FirstRules && r.Bool(), Schemes = rules > FirstRules && !r.AtEnd ? (AclSchemes)r.Byte() : default,
         };
-        return r.Ok && r.AtEnd ? options : null;
+        return r.Ok && r.AtEnd && options.Schemes <= AclSchemes.All ? options : null;
     }
 }

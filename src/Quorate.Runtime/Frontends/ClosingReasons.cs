@@ -23,6 +23,8 @@ internal static class ClosingReasons
     public const string NeedsLogin = "it is not logged in, but its session holds a lock or an entry that requires a login";
     public const string LoginsBusy = "its password cannot be verified now, usually because too many logins are waiting: try again";
     public const string AuthFailed = "its authentication failed";
+    public const string SaslFailed = "its SASL login failed";
+    public const string AuthRequired = "it sent a request before it authenticated with one of the requiredAuthSchemes";
     public const string UnknownOperation = "it requested an unknown operation";
     public const string NotReading = "it is not reading its responses";
     public const string EventBacklog = "it reads more slowly than watch events arrive";

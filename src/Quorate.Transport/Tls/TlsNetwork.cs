@@ -75,9 +75,11 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
             timeout.CancelAfter(HandshakeTimeoutMillis);
             var stream = await TlsHandshake.AcceptAsync(socket, certificates, asked, timeout.Token).ConfigureAwait(false);
             string shown = (stream.RemoteCertificate as X509Certificate2)?.GetNameInfo(X509NameType.SimpleName, forIssuer: false) ?? "";
+            string subject = stream.RemoteCertificate is X509Certificate2 remote ? SubjectName.Format(remote.SubjectName.RawData) : "";
             network.Post(() =>
             {
                 var connection = side.NewConnection(notes, from, shown);
+                connection.Subject = subject;
                 connection.Opened(stream);
                 network.Accepted(connection, accept);
             });

@@ -29,6 +29,9 @@ internal sealed class AccessGate
     public IUsers? Users { get; }
     public IAudit? Audit { get; }
 
+    /// <summary>Gets the additional rules for clients without a login, or null if there are none.</summary>
+    public AnonymousRules? Anonymous { get; init; }
+
     /// <summary>Counts a new connection against maxClientCnxns and starts its handshake deadline.</summary>
     /// <returns>The connection's access, or <see langword="null"/> if its address has too many connections.</returns>
     public ClientAccess? Admit(IGatedClient client, Connection connection, ClientResources shares)

@@ -30,7 +30,7 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     public bool WritesUnreadNames => _user is { Rights.WritesUnreadNames: true };
 
     /// <summary>Whether the client has logged in as a user who may manage every group.</summary>
-    public bool ManagesEverything => _user?.Rights.Allows(Right.Manage, []) == true;
+    public bool ManagesEverything => Restrictions is null && _user?.Rights.Allows(Right.Manage, []) == true;
 
     internal LinkedListNode<ClientAccess>? Node { get; set; }
 
@@ -38,7 +38,7 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     /// <returns><see langword="false"/> if the member has no users, so that there is nothing to wait for.</returns>
     public bool BeginLogin(string name, string password, Action<LoginResult> completed)
     {
-        if (gate.Users is not { } users) return false;
+        if (gate.Users is not { } users) return name == User.MemberName && !TryLogInAsMember(password, completed);
         var claimed = Find(name, Proof.Password);
         _check = new PasswordCheck(name, claimed, password, result =>
         {
@@ -63,6 +63,23 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     /// <returns>Details for <see cref="ClosingReasons.NoUser"/>, or <see langword="null"/> if the client may go on.</returns>
     public string? Authenticate()
     {
+        string? detail = Identify();
+        return Restrictions?.RefuseConnection() is { } reason ? detail + ": " + reason : detail;
+    }
+
+    private AnonymousRules? Restrictions => HasProvedIdentity ? null : gate.Anonymous;
+
+    /// <summary>Verifies a member's password at once, where there is no users file. Only a refusal is passed to the callback.</summary>
+    private bool TryLogInAsMember(string password, Action<LoginResult> refused)
+    {
+        if (gate.Anonymous?.VerifyMember(password) is not { } result) return true;
+        if (result == LoginResult.Accepted) (_user, _auditName) = (User.Member, User.MemberName);
+        else refused(result);
+        return result == LoginResult.Accepted;
+    }
+
+    private string? Identify()
+    {
         if (gate.Users is not { } users || _user is not null) return null;
         string certificate = connection.Certificate;
         _user = WithoutPassword();
@@ -75,7 +92,8 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
 
     /// <returns>The refusal, or <see langword="null"/> if the request is allowed.</returns>
     public Refusal? Authorize(in ClientRequest request) =>
-        AccessGate.Authorize(gate.Users is null ? User.Unrestricted : _user ?? User.Unknown, request);
+        Restrictions?.RefuseRequest(request) is { } reason ? new Refusal(AnswerCode.NotAllowed, reason)
+        : AccessGate.Authorize(gate.Users is null ? User.Unrestricted : _user ?? User.Unknown, request);
 
     /// <summary>Checks whether an authorized command must be marked with <see cref="TransactionLog.ByReader"/>.</summary>
     public bool HoldsAsReader(in ClientRequest request) => _user is { } user && PermissionRules.HoldsAsReader(user.Rights, request);

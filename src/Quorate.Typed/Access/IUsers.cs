@@ -13,6 +13,11 @@ internal enum Proof : byte
 /// <param name="Secret">The password's hash, which changes with the password.</param>
 internal sealed record User(string Name, Proof Proof, string Secret, UserRights Rights)
 {
+    public const string MemberName = "(http)";
+
+    /// <summary>Gets the built-in user through which a member carries out HTTP requests and scheduled backups.</summary>
+    public static User Member { get; } = new(MemberName, Proof.Password, "", UserRights.All);
+
     /// <summary>Stands for every client of a member without users, and for an HTTP caller that is accepted as an operator.</summary>
     public static User Unrestricted { get; } = new("", Proof.None, "", UserRights.All);
 

@@ -8,6 +8,8 @@ internal sealed class FrontendOptions : ServingLimits
     /// <summary>Gets the user:BASE64 digest of the superuser, who bypasses access lists, or an empty string.</summary>
     public string SuperDigest { get; init; } = "";
 
+    public AuthenticationRules Authentication { get; init; } = new();
+
     /// <summary>
     /// Gets the comma-separated four-letter words to answer, or <c>*</c> for all. If empty, all are answered, except that wchc, wchp, crst
     /// and srst require a loopback listener.

@@ -14,18 +14,9 @@ internal sealed partial class ZooKeeperConnection
 
     public override Quorate.Wire.ClientDescription Description => new("zookeeper", "", AuditUser, Remote);
 
-    /// <summary>Gets the name in the client certificate, or otherwise the first identity that is not an IP address.</summary>
-    private string AuditUser
-    {
-        get
-        {
-            if (_connection.Certificate.Length > 0) return IAudit.NameOf(_connection.Certificate);
-            var identities = Identities.Read(_identities);
-            while (identities.Next())
-                if (!identities.Scheme.SequenceEqual("ip"u8)) return $"{Encoding.UTF8.GetString(identities.Scheme)}:{UserOf(identities.Id)}";
-            return "";
-        }
-    }
+    private string AuditUser => UserOf(_identities, _connection.Certificate);
+
+    private void AuditLogin(string refusal) => _audited?.Refuse(AuditUser, "login", "", IAudit.Refused + refusal);
 
     /// <summary>Begins the audit record of an accepted write, from its tree request.</summary>
     private void Audit(ReadOnlySpan<byte> request)

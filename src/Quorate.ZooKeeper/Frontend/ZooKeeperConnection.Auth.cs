@@ -7,13 +7,17 @@ using Quorate.Runtime.Frontends;
 namespace Quorate.ZooKeeper;
 
 /// <summary>
-/// Tracks the client's identities: its address, and the digests that it presents (zookeeper.md §2.5). An auth request bypasses the queue
-/// and applies only to requests that are read after it.
+/// Tracks the client's identities: its address, its certificate and its logins (zookeeper.md §2.5). An auth or SASL request bypasses the
+/// queue and applies only to requests that are read after it.
 /// </summary>
 internal sealed partial class ZooKeeperConnection
 {
     private byte[] _identities;
     private ushort _identityCount = 1;
+    private bool _isAdmitted;
+    private SaslExchange? _sasl;
+
+    private AuthenticationRules Authentication => _frontend.Options.Authentication;
 
     /// <summary>
     /// Checks access with the identities that the connection had when a request was read. Pairs are in arrival order, so an earlier set is
@@ -39,65 +43,49 @@ internal sealed partial class ZooKeeperConnection
             Refuse(2, ClosingReasons.Undecodable);
             return;
         }
-        bool known = scheme.SequenceEqual("ip"u8);
-        if (scheme.SequenceEqual("digest"u8))
-        {
-            known = true;
-            AddDigestIdentity(Encoding.UTF8.GetString(proof));
-        }
-        string named = known ? "" : ": there is no scheme " + Encoding.UTF8.GetString(scheme[..Math.Min(scheme.Length, 32)]);
-        Out.HeaderFrame(xid, 0, known ? ErrorCode.Ok : ErrorCode.AuthFailed);
+        byte[]? identities = AuthenticationRules.WithProof(_identities, scheme, proof, _frontend.Options);
+        Out.HeaderFrame(xid, 0, identities is null ? ErrorCode.AuthFailed : ErrorCode.Ok);
         _sent++;
-        if (!known) Refuse(2, ClosingReasons.AuthFailed, named);
+        if (identities is not null) SetIdentities(identities);
+        else RefuseLogin(ClosingReasons.AuthFailed, ": there is no scheme " + AuditNames.Printable(Encoding.UTF8.GetString(scheme), 32));
     }
 
-    /// <summary>
-    /// Answers a SASL token with null and continues, like ZooKeeper without a login module (zookeeper.md, row 119). A null token closes the
-    /// connection.
-    /// </summary>
+    /// <summary>Answers a SASL token (zookeeper.md, rows 113 to 119). A null token closes the connection.</summary>
     private void Sasl(int xid, ref JuteReader r)
     {
-        r.Buffer(out bool isNull);
+        var token = r.Buffer(out bool isNull);
         if (isNull || r.Failed)
         {
             Refuse(2, ClosingReasons.Undecodable);
             return;
         }
-        var w = Out;
-        int frame = w.BeginFrame();
-        w.ReplyHeader(xid, 0, ErrorCode.Ok);
-        w.JuteNull();
-        w.EndFrame(frame);
+        int error = (_sasl ??= new SaslExchange(Authentication)).Answer(xid, token, Out, out var login);
         _sent++;
+        Spend(token.Length);
+        if (login is { IsAccepted: true, User: var user }) SetIdentities(Authentication.WithSaslUser(_identities, user));
+        else if (error != ErrorCode.Ok) RefuseLogin(ClosingReasons.SaslFailed, AuditNames.FailureOf(login));
+        else if (login is not null) AuditLogin(ClosingReasons.SaslFailed + AuditNames.FailureOf(login));
     }
 
-    private void AddDigestIdentity(string userAndPassword)
+    /// <summary>Answers a request that arrives before a required login. The request does not renew the session.</summary>
+    private bool RefuseAnonymous(int xid)
     {
-        string digest = _frontend.Options.Digest(userAndPassword);
-        if (_frontend.Options.SuperDigest.Length > 0 && digest == _frontend.Options.SuperDigest) AddIdentity("super", "");
-        AddIdentity("digest", digest);
+        Out.HeaderFrame(xid, 0, ErrorCode.AuthRequired);
+        RefuseLogin(ClosingReasons.AuthRequired, "");
+        return true;
     }
 
-    /// <summary>user:BASE64(SHA1(user:password)), the form that access lists hold.</summary>
-    public static string DigestOf(string userAndPassword)
+    private void RefuseLogin(string reason, string detail)
     {
-        int colon = userAndPassword.IndexOf(':', StringComparison.Ordinal);
-        string user = colon < 0 ? userAndPassword : userAndPassword[..colon];
-#pragma warning disable CA5350 // the algorithm is ZooKeeper's: every digest in an access list is one of these
-        return user + ":" + Convert.ToBase64String(SHA1.HashData(Encoding.UTF8.GetBytes(userAndPassword)));
-#pragma warning restore CA5350
+        AuditLogin(reason + detail);
+        Refuse(2, reason, detail);
     }
 
-    private void AddIdentity(string scheme, string id)
-    {
-        var pairs = new List<(string Scheme, string Id)>();
-        var reader = Identities.Read(_identities);
-        while (reader.Next()) pairs.Add((Encoding.UTF8.GetString(reader.Scheme), Encoding.UTF8.GetString(reader.Id)));
-        if (pairs.Contains((scheme, id)) || pairs.Count >= Identities.MaxPairs) return;
-        pairs.Add((scheme, id));
-        _identities = Identities.Encode(pairs);
-        _identityCount = (ushort)pairs.Count;
-    }
+    /// <summary>Returns the digest identity of user:password with the default algorithm.</summary>
+    public static string DigestOf(string userAndPassword) => PasswordDigest.Of(userAndPassword, HashAlgorithmName.SHA1);
+
+    private void SetIdentities(byte[] identities) =>
+        (_identities, _identityCount, _isAdmitted) = (identities, Identities.CountOf(identities), Authentication.Admits(identities));
 
     private void WhoAmI(int xid, ushort identities)
     {

@@ -79,6 +79,7 @@ internal sealed partial class ZooKeeperConnection
     {
         var r = new JuteReader(frame);
         int xid = r.Int(), op = r.Int();
+        if (!_isAdmitted && op is not (OpCode.Auth or OpCode.Sasl)) return RefuseAnonymous(xid);
         if (op is OpCode.Auth or OpCode.Sasl)
         {
             Count(op, xid);

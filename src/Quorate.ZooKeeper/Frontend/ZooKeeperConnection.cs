@@ -21,6 +21,7 @@ internal sealed partial class ZooKeeperConnection : PacedConnection
         _frontend = frontend;
         Slot = slot;
         (Address, _identities) = frontend.IdentityOf(ClientAddress.HostOf(connection.RemoteAddress));
+        SetIdentities(Authentication.WithCertificate(_identities, connection));
         _established = now;
         _audited = frontend.Audit is null ? null : new AuditedClient(frontend.Audit, connection);
     }

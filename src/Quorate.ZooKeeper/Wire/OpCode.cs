@@ -90,6 +90,7 @@ internal static class ErrorCode
     public const int AuthFailed = -115;
     public const int NoWatcher = -121;
     public const int ReconfigDisabled = -123;
+    public const int AuthRequired = -124;
 }
 
 /// <summary>Kinds of watch event (zookeeper.md §1.7).</summary>

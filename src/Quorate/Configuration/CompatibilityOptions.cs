@@ -13,6 +13,15 @@ internal sealed class CompatibilityOptions
 
     public bool SaslAllowFailed { get; set; }
 
+    /// <summary>Gets or sets the <c>-D</c> options of the JVM, which <c>${name}</c> in the JAAS file refers to.</summary>
+    public IReadOnlyDictionary<string, string> JavaProperties { get; set; } = new Dictionary<string, string>();
+
+    public bool SaslAcls { get; set; }
+
+    public string DigestAlgorithm { get; set; } = "SHA1";
+
+    public bool X509 { get; set; }
+
     public string X509SuperUser { get; set; } = "";
 
     public string RequiredAuthSchemes { get; set; } = "";

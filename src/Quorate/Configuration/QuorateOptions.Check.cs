@@ -22,7 +22,7 @@ public sealed partial class QuorateOptions
     /// </returns>
     public string? Check() =>
         CheckAddresses() ?? CheckTls() ?? CheckProtocol() ?? CheckLabels() ?? CheckGroups() ?? CheckClients() ?? CheckSizes() ?? CheckLog()
-        ?? CheckBackups();
+        ?? CheckBackups() ?? Hosting.AuthenticationSettings.Check(this);
 
     private string? CheckAddresses()
     {

@@ -11,6 +11,8 @@ internal static class SecuritySettings
     public static string? EffectOfEmpty(Setting setting) => setting.Name switch
     {
         "users" => "every client that connects has all permissions",
+        "jaasFile" => "no client can log in with SASL",
+        "requiredAuthSchemes" => "ZooKeeper clients do not need to authenticate",
         "auditLog" => "no audit log is kept",
         "secureClientPort" => "there is no port for clients with TLS",
         "tlsCertificate" => "this member does not use TLS",

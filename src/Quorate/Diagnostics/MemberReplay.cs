@@ -3,12 +3,16 @@ using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Recorder;
 using Quorate.Runtime.Recorder.Capture;
 using Quorate.Runtime.Recorder.Doors;
+using Quorate.ZooKeeper;
 
 namespace Quorate.Shell;
 
 /// <summary>Replays a flight recording, which contains the recorded inputs of a <see cref="QuorateMember"/>.</summary>
 public static class MemberReplay
 {
+    /// <summary>Gets the classes of this assembly that a state image contains.</summary>
+    internal static Type[] DeterministicTypes => [typeof(MemberFrontends), typeof(HttpLogin)];
+
     /// <summary>Replays the recording in a directory.</summary>
     /// <param name="directory">The directory of the recording.</param>
     /// <param name="keyFile">
@@ -31,8 +35,9 @@ public static class MemberReplay
             [
                 ("digest", digest), ("audit", new NullAudit()), ("clock", clock), ("notes", new CallbackEventLog(note)),
                 ("process", new ProcessMetrics(_ => ReadProcessMetric(record), isReplay: true)),
+                ("credentials", new RecordedCredentials(record)),
             ],
-            DeterministicTypes = [typeof(MemberFrontends)],
+            DeterministicTypes = DeterministicTypes,
             Clock = now => clock.Now = now,
             Trace = trace,
         };
@@ -61,6 +66,16 @@ public static class MemberReplay
         if (record.Take() is var found && found != RecordEvent.Figure)
             throw new ReplayDifference($"a process metric is requested, but the flight record has {found}");
         return record.Int64();
+    }
+
+    /// <summary>Returns the results that <see cref="MemberCredentials"/> recorded.</summary>
+    private sealed class RecordedCredentials(RecordReader record) : ICredentials
+    {
+        public string SubjectOf(Connection connection) => Digest(record);
+
+        public string NewNonce() => Digest(record);
+
+        public SaslResult Verify(string nonce, ReadOnlySpan<byte> response) => new(Digest(record), Digest(record));
     }
 
     /// <summary>Discards audit events, which the original run has already written.</summary>

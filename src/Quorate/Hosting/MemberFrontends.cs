@@ -17,11 +17,12 @@ namespace Quorate.Hosting;
 /// <summary>Creates a member's state machines and its client frontends.</summary>
 internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMachine machine, IEventLog eventLog, TurnClock clock,
     ProcessMetrics process,
-    IUsers? users = null, IAudit? audit = null, IReadOnlyDictionary<string, CustomFunction>? own = null)
+    IUsers? users = null, IAudit? audit = null, IReadOnlyDictionary<string, CustomFunction>? own = null,
+    AnonymousRules? anonymous = null)
     : IFrontendFactory
 {
     private readonly TypedMetrics _typed = new();
-    private readonly AccessGate _gate = new(users, audit);
+    private readonly AccessGate _gate = new(users, audit) { Anonymous = anonymous };
 
     public ZooKeeperFrontend Frontend { get; private set; } = null!;
 

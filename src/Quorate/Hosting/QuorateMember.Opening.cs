@@ -13,6 +13,7 @@ using Quorate.Runtime.Recorder.Capture;
 using Quorate.Runtime.Sessions;
 using Quorate.Runtime.Signatures.Cryptography;
 using Quorate.Storage;
+using Quorate.Typed;
 using Quorate.ZooKeeper;
 
 namespace Quorate.Shell;
@@ -28,6 +29,7 @@ public sealed partial class QuorateMember : IRunnable
     private Recording? _recording;
     private FirstStart? _firstStart;
     private UsersFile? _users;
+    private HttpLogin? _memberLogin;
     private AuditLog? _audit;
     private LoadMeter? _meter;
 
@@ -81,13 +83,13 @@ public sealed partial class QuorateMember : IRunnable
         var member = new Member(CreateMemberOptions(frontend), _recording?.Record(disk) ?? disk,
             NetworkWrapper?.Invoke(network, _runner.Post) ?? network,
             _recording?.Record(new SystemSeed()) ?? new SystemSeed(), notes, _frontends!);
-        if (_users is not null) _users.Http.Member = member;
+        _memberLogin?.Member = member;
         if (_recording is { } recording)
         {
             recording.Record(network);
             recording.Name("notes", notes);
             recording.Name("clock", _clock);
-            recording.Of(member, static owner => owner is ZooKeeperConnection or UnroutedConnection, typeof(MemberFrontends));
+            recording.Of(member, static owner => owner is ZooKeeperConnection or UnroutedConnection, MemberReplay.DeterministicTypes);
         }
         return new MemberTurn(member, _clock, new MemberMetricsSource(member, _frontends!, _tree!, _recording), Describe)
         {
@@ -145,9 +147,10 @@ public sealed partial class QuorateMember : IRunnable
     {
         TickTimeMillis = Options.TickTime, MinSessionTimeoutMillis = Options.MinSessionTimeout,
         MaxSessionTimeoutMillis = Options.MaxSessionTimeout, MaxClientCnxns = Options.MaxClientCnxns, SuperDigest = Options.SuperDigest,
-        FourLetterWords = Options.FourLetterWords,
+        Authentication = AuthenticationSettings.Open(Options, _runner.EventLog, _recording),
+        FourLetterWords = Options.FourLetterWords, Digest = AuthenticationSettings.DigestFunction(Options.Compatibility, _recording),
         MaxRequestBytes = Options.JuteMaxBuffer, SecurePort = Options.SecureAddress()?.Port ?? -1, ClientAddress = Options.ZooKeeper,
-        DataDirectory = Path.GetFullPath(Options.Data), Digest = CreateDigestFunction(_recording), Memory = Memory,
+        DataDirectory = Path.GetFullPath(Options.Data), Memory = Memory,
         SecureAddress = Options.SecureAddress()?.ToString() ?? "",
     };
 
@@ -156,12 +159,17 @@ public sealed partial class QuorateMember : IRunnable
         var machine = new PartitionStateMachine(new TreeOptions
         {
             ExtendedTypes = Options.ExtendedTypesEnabled, ContainerMaxNeverUsedMillis = Options.ContainerMaxNeverUsedIntervalMs,
-            EnforceQuota = Options.EnforceQuota, IsByzantine = _keyedIdentity is not null,
+            EnforceQuota = Options.EnforceQuota, IsByzantine = _keyedIdentity is not null, SkipAcl = !Options.Compatibility.CheckAcls,
+            Schemes = AuthenticationSettings.SchemesOf(Options.Compatibility, frontend.Authentication),
         }, _runner.EventLog, CustomKind.Functions(CustomKinds), CatalogedViews.Instance);
         _tree = machine.Tree;
         var process = _recording is { } record ? record.Name("process", new ProcessMetrics(record.Metric)) : new ProcessMetrics();
+        var access = AuthenticationSettings.AnonymousAccessOf(Options);
+        _memberLogin = _users?.Http ?? (access == AnonymousAccess.Unrestricted ? null : new HttpLogin());
+        var anonymous = access == AnonymousAccess.Unrestricted ? null
+            : new AnonymousRules(access, _users is not null, _tree, _memberLogin!.Verify);
         _frontends = new MemberFrontends(frontend, machine, _runner.EventLog, _clock, process, _users, _audit,
-            CustomKind.Functions(CustomKinds));
+            CustomKind.Functions(CustomKinds), anonymous);
     }
 
     private MemberOptions CreateMemberOptions(FrontendOptions frontend)
@@ -183,7 +191,7 @@ public sealed partial class QuorateMember : IRunnable
             SecureClients = Options.SecureAddress() is { } at && secure is not null ? (at.ToString(), secure) : null,
             Group = _keyedIdentity?.Group, Signatures = _signatures, Links = _links, Agreement = agreement, Memory = frontend.Memory,
             Groups = Options.WantedGroups(), Labels = Options.ParsedLabels(), Release = QuorateVersion.Text,
-            HttpLogin = _users?.Http.Hash ?? "", MemorySeeds = _firstStart?.MemorySeeds ?? [],
+            HttpLogin = _memberLogin?.Hash ?? "", MemorySeeds = _firstStart?.MemorySeeds ?? [],
             Protocol = GroupProtocol.Find(Options.Protocol, agreement with { Rules = _keyedIdentity?.Group.Rules ?? new() })!,
             Quorums = QuorumChoice.Parse(Options.Quorums, ServerList.VotersOf(Options), out _)!,
             Servers = ServerList.Of(Options), ServersVersion = Options.Compatibility.ConfigVersion,
@@ -227,8 +235,4 @@ public sealed partial class QuorateMember : IRunnable
             throw new RecordException("record: " + reason, no);
         }
     }
-
-    /// <summary>Returns the function that hashes a password into an identity. A recorder captures only the identity.</summary>
-    private static Func<string, string> CreateDigestFunction(Recording? recording) => recording is null ? ZooKeeperConnection.DigestOf
-        : recording.Name<Func<string, string>>("digest", shown => recording.Digest(ZooKeeperConnection.DigestOf(shown)));
 }

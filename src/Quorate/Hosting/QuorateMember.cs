@@ -89,7 +89,7 @@ public sealed partial class QuorateMember : IServed
     public string SecureClients => _runner.Member?.SecureClientAddress ?? "";
 
     /// <summary>The password with which this process logs in to its own client port, if a users file is configured.</summary>
-    internal string? InternalPassword => _users?.Password;
+    internal string? InternalPassword => _memberLogin?.Password;
 
     internal MemberMetrics Metrics => _runner.Metrics as MemberMetrics ?? MemberMetrics.Empty;
 

@@ -28,7 +28,8 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     {
         string[] addresses = [options.Peer, options.ZooKeeper, .. options.ParseMembers().Select(static m => m.Address)];
         string[] hosts = [.. addresses.Select(static address => Address.Parse(address, out _)?.Host).OfType<string>()];
-        return new(options.HttpChanges == "anyone", new OperatorKey(options.Data), hosts, () => (member as QuorateMember)?.Audit);
+        bool isOpen = Hosting.AuthenticationSettings.IsHttpOpen(options);
+        return new(isOpen, new OperatorKey(options.Data), hosts, () => (member as QuorateMember)?.Audit);
     }
 
     /// <summary>Wraps a route's handler in the access checks.</summary>

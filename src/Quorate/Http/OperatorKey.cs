@@ -22,7 +22,7 @@ internal sealed class OperatorKey(string directory)
     /// <summary>Creates the key at startup, because the disk may be full by the time an operator needs it.</summary>
     public static void Prepare(QuorateOptions options)
     {
-        if (options.HttpChanges == "anyone" || options.Storage == "memory") return;
+        if (Hosting.AuthenticationSettings.IsHttpOpen(options) || options.Storage == "memory") return;
         try
         {
             new OperatorKey(options.Data).Open();

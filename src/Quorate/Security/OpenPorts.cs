@@ -10,11 +10,11 @@ internal static class OpenPorts
     public static string? Warning(QuorateOptions options, string? peer, bool hasClientPort = true)
     {
         var open = new List<string>();
-        if (hasClientPort && IsExposed(options.ZooKeeper))
+        if (hasClientPort && IsExposed(options.ZooKeeper) && !AuthenticationSettings.RequiresProof(options.Compatibility))
             open.Add($"the client port ({options.ZooKeeper}) lets any client read and write");
         if (peer is not null && IsExposed(peer) && options.Keys.Length == 0 && options.PeerTlsFiles is null)
             open.Add($"the peer port ({peer}) accepts any caller as a member");
-        if (options.Http is not ("" or "none") && options.HttpChanges == "anyone"
+        if (options.Http is not ("" or "none") && AuthenticationSettings.IsHttpOpen(options)
             && HttpEndpoint.Parse(options.Http, out _) is { IsLoopback: false } http)
             open.Add($"the HTTP port ({http}) lets any caller change the cluster");
         string ports = open.Count == 1 ? "an unsecured port" : "unsecured ports";

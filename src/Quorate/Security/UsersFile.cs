@@ -7,9 +7,8 @@ namespace Quorate.Hosting;
 internal sealed class UsersFile : IUsers
 {
     /// <summary>The built-in user through which a member carries out the HTTP requests that it has authorized.</summary>
-    public const string Member = "(http)";
+    public const string Member = User.MemberName;
 
-    private static readonly User s_member = new(Member, Proof.Password, "", UserRights.All);
     private readonly string _path;
     private readonly IEventLog _eventLog;
     private readonly Action<Action> _post;
@@ -37,7 +36,7 @@ internal sealed class UsersFile : IUsers
     /// <summary>The password of <see cref="Member"/> for this run of the process.</summary>
     public string Password => Http.Password;
 
-    public User? Find(string name) => name == Member ? s_member : _users.GetValueOrDefault(name);
+    public User? Find(string name) => name == Member ? User.Member : _users.GetValueOrDefault(name);
 
     public void Verify(PasswordCheck check)
     {

@@ -122,7 +122,7 @@ public sealed class SubtreeExportTests
         string[] faults =
         [
             """{"path":"/app/a/b"}""", """{"path":"/apple"}""", """{"path":"/app/.."}""", """{"path":"/app/a","acl":[]}""",
-            """{"path":"/app/a","acl":[{"scheme":"sasl","id":"u","perms":1}]}""",
+            """{"path":"/app/a","acl":[{"scheme":"sasl","id":"a@b@c","perms":1}]}""",
         ];
         foreach (string line in faults)
             await Assert.ThrowsAsync<FormatException>(() => client.LoadAsync(Lines(TreeHeader, """{"path":"/app"}""", line, End), "/app"));

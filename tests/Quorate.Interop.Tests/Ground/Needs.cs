@@ -8,6 +8,7 @@ public enum Needs
     Quorate = 1,
     ZooKeeper = 2,
     Kazoo = 4,
+    KazooSasl = (1 << 24) | Kazoo,
     CommandLineC = 8,
     CommandLineJava = 16,
     Root = 32,
@@ -64,6 +65,8 @@ internal static class Missing
         if (zookeeper && !File.Exists("/usr/bin/java")) return "needs java (Debian package default-jre-headless)";
         if (zookeeper && !File.Exists("/usr/share/java/zookeeper.jar")) return "needs ZooKeeper 3.8.0 (Debian package zookeeper)";
         if (needs.HasFlag(Needs.Kazoo) && !Directory.Exists("/usr/lib/python3/dist-packages/kazoo")) return "needs kazoo (Debian package python3-kazoo)";
+        if (needs.HasFlag(Needs.KazooSasl) && !Directory.Exists("/usr/lib/python3/dist-packages/puresasl"))
+            return "needs pure-sasl (Debian package python3-pure-sasl)";
         if (needs.HasFlag(Needs.CommandLineC) && !File.Exists(CliMt)) return "needs cli_mt (Debian package zookeeper-bin)";
         if (needs.HasFlag(Needs.CommandLineJava) && (!File.Exists(ZkCli) || !File.Exists("/usr/bin/java"))) return "needs zkCli.sh (Debian packages zookeeper, default-jre-headless)";
         if (needs.HasFlag(Needs.Promtool) && !File.Exists(Promtool)) return "needs promtool (Debian package prometheus)";

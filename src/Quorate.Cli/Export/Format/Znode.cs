@@ -100,7 +100,8 @@ internal sealed record Znode(string Path, byte[]? Data, IReadOnlyList<ZnodeAcl> 
         string id = fields.Text("id") ?? throw JsonFields.Missing("id");
         int permissions = (int)(fields.Number("perms", int.MinValue, int.MaxValue) ?? throw JsonFields.Missing("perms"));
         fields.ThrowIfUnread();
-        return AccessRules.IsSatisfiable(Encoding.UTF8.GetBytes(scheme), Encoding.UTF8.GetBytes(id), IdentitySource.ClientSignature)
+        return AccessRules.IsSatisfiable(
+            Encoding.UTF8.GetBytes(scheme), Encoding.UTF8.GetBytes(id), IdentitySource.ClientSignature, AclSchemes.All)
             ? new(permissions, scheme, id) : throw new FormatException($"\"{scheme}:{id}\" is not a valid identity for an ACL");
     }
 }

@@ -139,7 +139,7 @@ internal sealed class Recording : NetworkTap, IDisposable
         foreach (long number in numbers) e.Int64(number);
     }
 
-    /// <summary>Records the digest of a password. The replay needs it, because the password itself is masked.</summary>
+    /// <summary>Records a result of authentication, such as a digest. The replay needs it, because the password itself is masked.</summary>
     public string Digest(string digest)
     {
         Begin(RecordEvent.Digest)?.Text(digest);

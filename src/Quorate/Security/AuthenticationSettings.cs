@@ -1,0 +1,94 @@
+using Quorate.Primitives.Tree;
+using Quorate.Runtime.Recorder.Capture;
+using Quorate.Typed;
+using Quorate.ZooKeeper;
+
+namespace Quorate.Hosting;
+
+/// <summary>Validates ZooKeeper's authentication settings, and derives each frontend's rules from them (access.md §6, §7).</summary>
+internal static class AuthenticationSettings
+{
+    /// <summary>Returns the first error in the settings, or null. It reads no file.</summary>
+    public static string? Check(QuorateOptions options)
+    {
+        var given = options.Compatibility;
+        if (PasswordDigest.FindAlgorithm(given.DigestAlgorithm) is null)
+            return $"digestAlgorithm: '{given.DigestAlgorithm}' is not available; use SHA1, SHA-256, SHA-384 or SHA-512";
+        string[] required = ListOf(given.RequiredAuthSchemes);
+        if ((required.Length == 0 && given.RequiredAuthSchemes.Length > 0)
+            || !Array.TrueForAll(required, static scheme => scheme is "sasl" or "x509" or "digest" or "ip"))
+            return $"requiredAuthSchemes: '{given.RequiredAuthSchemes}' is not allowed; it must list sasl, x509, digest or ip";
+        if (required.Contains("x509") && !given.X509) return "requiredAuthSchemes: the scheme x509 is disabled: set x509=true";
+        if (!options.HasClientPort && (required.Length > 0 || given.JaasFile.Length > 0 || given.X509))
+            return "jaasFile, x509 and requiredAuthSchemes are not supported by a member that serves only HTTP: remove these settings";
+        string? needsTrust = required.Length > 0 ? "requiredAuthSchemes" : given.SaslSuperUsers.Length > 0 ? "saslSuperUsers"
+            : given.SaslSuperPassword.Length > 0 ? "saslSuperPassword" : given.X509SuperUser.Length > 0 ? "x509SuperUser" : null;
+        return needsTrust is null || options.Keys.Length == 0 ? null
+            : $"{needsTrust}: not supported with the protocol {options.Protocol}, because a Byzantine member could claim any identity";
+    }
+
+    public static AnonymousAccess AnonymousAccessOf(QuorateOptions options) => options.Compatibility switch
+    {
+        { RequiredAuthSchemes.Length: > 0 } => AnonymousAccess.None,
+        { DataDir.Length: > 0 } or { JaasFile.Length: > 0 } or { X509: true } => AnonymousAccess.DataOnly,
+        _ => AnonymousAccess.Unrestricted,
+    };
+
+    /// <summary>Returns whether HTTP serves data and accepts changes without the operator's key.</summary>
+    public static bool IsHttpOpen(QuorateOptions options) =>
+        options.HttpChanges == "anyone" && AnonymousAccessOf(options) == AnonymousAccess.Unrestricted;
+
+    /// <summary>Returns whether every client must prove an identity. Any client can satisfy the schemes ip and digest.</summary>
+    public static bool RequiresProof(CompatibilityOptions given) =>
+        ListOf(given.RequiredAuthSchemes) is [_, ..] required && Array.TrueForAll(required, static scheme => scheme is "sasl" or "x509");
+
+    public static AclSchemes SchemesOf(CompatibilityOptions given, AuthenticationRules rules) =>
+        (given.SaslAcls || rules.Sasl is not null ? AclSchemes.Sasl : AclSchemes.None) | (given.X509 ? AclSchemes.X509 : AclSchemes.None);
+
+    /// <summary>Reads the JAAS file, logs a warning for each setting without effect, and returns the rules for ZooKeeper clients.</summary>
+    /// <exception cref="QuorateConfigurationException">The JAAS file cannot be used, or no client could be admitted.</exception>
+    public static AuthenticationRules Open(QuorateOptions options, IEventLog eventLog, Recording? recording = null)
+    {
+        var given = options.Compatibility;
+        var users = JaasFile.UsersOf(given);
+        string[] required = ListOf(given.RequiredAuthSchemes);
+        if (required is ["sasl"] && users is not { Count: > 0 })
+        {
+            throw new QuorateConfigurationException("requiredAuthSchemes: SASL is required, but there are no users: "
+                + $"set jaasFile to a file that has user_NAME options in its section '{given.JaasSection}'");
+        }
+        foreach (string warning in Warnings(options, users)) eventLog.Log(LogEvent.Setting, 2, warning);
+        var credentials = new MemberCredentials(users ?? new Dictionary<string, string>(), recording);
+        recording?.Name("credentials", credentials);
+        return new AuthenticationRules
+        {
+            Sasl = users is null ? null : credentials, X509 = given.X509 ? credentials : null, RequiredSchemes = required,
+            SaslSuperUsers = ListOf(given.SaslSuperUsers), X509SuperUser = given.X509SuperUser, AllowsFailedSasl = given.SaslAllowFailed,
+        };
+    }
+
+    /// <summary>Returns the function that hashes a password into an identity. A recorder captures only the identity.</summary>
+    public static Func<string, string> DigestFunction(CompatibilityOptions given, Recording? recording)
+    {
+        var algorithm = PasswordDigest.FindAlgorithm(given.DigestAlgorithm)!.Value;
+        return recording is null ? shown => PasswordDigest.Of(shown, algorithm)
+            : recording.Name<Func<string, string>>("digest", shown => recording.Digest(PasswordDigest.Of(shown, algorithm)));
+    }
+
+    private static IEnumerable<string> Warnings(QuorateOptions options, IReadOnlyDictionary<string, string>? users)
+    {
+        var given = options.Compatibility;
+        if (given.JaasFile.Length > 0 && users is not { Count: > 0 })
+            yield return $"jaasFile: no client can log in with SASL: {given.JaasFile} has no section '{given.JaasSection}' with users";
+        if (given.SaslSuperPassword.Length > 0 && users?.ContainsKey(JaasFile.Super) != true)
+            yield return "saslSuperPassword has no effect, because jaasFile has no option user_super";
+        foreach (string user in ListOf(given.SaslSuperUsers).Where(user => users?.ContainsKey(user) != true))
+            yield return $"saslSuperUsers: {user} cannot log in, because jaasFile has no option user_{user}";
+        if (given.X509SuperUser.Length > 0 && !given.X509) yield return "x509SuperUser has no effect: set x509=true";
+        if (!given.CheckAcls) yield return "checkAcls is false: every ZooKeeper client may read and change every znode";
+        if (options.HttpChanges == "anyone" && !IsHttpOpen(options))
+            yield return "httpChanges=anyone has no effect with a zoo.cfg or ZooKeeper authentication: the operator's key is required";
+    }
+
+    private static string[] ListOf(string text) => text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
+}

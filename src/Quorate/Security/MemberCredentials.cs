@@ -1,0 +1,23 @@
+using System.Security.Cryptography;
+using Quorate.Runtime.Recorder.Capture;
+using Quorate.ZooKeeper;
+
+namespace Quorate.Hosting;
+
+/// <summary>Keeps the SASL passwords outside the member's deterministic state, and passes each result to the flight recorder.</summary>
+internal sealed class MemberCredentials(IReadOnlyDictionary<string, string> passwords, Recording? recording) : ICredentials
+{
+    private const int NonceBytes = 30;
+
+    public string SubjectOf(Connection connection) => Recorded(connection.Subject);
+
+    public string NewNonce() => Recorded(Convert.ToBase64String(RandomNumberGenerator.GetBytes(NonceBytes)));
+
+    public SaslResult Verify(string nonce, ReadOnlySpan<byte> response)
+    {
+        var result = DigestMd5.Verify(nonce, response, passwords);
+        return new(Recorded(result.User), Recorded(result.Reply));
+    }
+
+    private string Recorded(string result) => recording?.Digest(result) ?? result;
+}
