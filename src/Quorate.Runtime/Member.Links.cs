@@ -31,6 +31,7 @@ internal sealed partial class Member : IMeshHandler
         switch (kind)
         {
             case FrameKind.Formation when _bootstrap is not null && !IsRemovalNotice(body):
+                if (Formed) Reconfigurer.OnAnnounced(from.Id);
                 return _bootstrap.OnFrame(from, body, _kind.Configuration);
             case FrameKind.Facts when _facts is not null:
                 if (!_facts.OnFrame(from, body)) return false;

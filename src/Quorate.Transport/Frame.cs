@@ -56,6 +56,9 @@ internal enum FrameKind : byte
 
     /// <summary>Starts, acknowledges or releases a backup's hold. It is sent only to members that announced rules level V7.</summary>
     DecisionHold = 27,
+
+    /// <summary>A reconfig request for the leader, or its answer. It is sent only at rules level V8.</summary>
+    Reconfig = 29,
 }
 
 /// <summary>The result of parsing a frame.</summary>

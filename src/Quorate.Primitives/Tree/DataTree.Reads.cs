@@ -14,7 +14,7 @@ internal sealed partial class DataTree
 
     public TreeStat Stat(int node) => _rows[node].DataSource == NodeDataSource.AsStored ? StoredStat(node) : ComputedStat(node);
 
-    private TreeStat StoredStat(int node)
+    public TreeStat StoredStat(int node)
     {
         ref var row = ref _rows[node];
         if (row.Side == 0) return new TreeStat(row.Czxid, row.Czxid, row.Ctime, row.Ctime, 0, 0, 0, 0, row.StoredLength, 0, row.Czxid);

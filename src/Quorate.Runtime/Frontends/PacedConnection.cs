@@ -294,6 +294,16 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
 
     internal void Resume() => Release(Hold.Window);
 
+    /// <summary>Leaves the current request unread until earlier ones are answered, or until <see cref="RetryRequest"/>.</summary>
+    /// <returns>Always false, which means that the request was not consumed.</returns>
+    private protected bool DeferRequest()
+    {
+        Pause(Hold.Parked);
+        return false;
+    }
+
+    internal void RetryRequest() => Release(Hold.Parked);
+
     // ---- Unread output
 
     private protected bool HasOutputCapacity => _connection.Unsent <= _shares.Backlog.CapacityPerConnection && !_shares.Backlog.IsFlooded;

@@ -155,7 +155,8 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
         else answer(wrong);
     }
 
-    private string? ValidateLeadership() =>
+    /// <summary>Explains why no change can be proposed now. If it returns null, the applied configuration is the latest.</summary>
+    public string? ValidateLeadership() =>
         !sessions.Leading || Host is null ? "this member does not lead" : _asked || sessions.ConfigurationIndex != Host.Status.ConfigurationIndex ? "another change is under way" : null;
 
     private void ProposeAsked(ClusterConfiguration next, Action<string?> answer) =>
@@ -196,7 +197,8 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
     /// <summary>Returns the error for adding a member when this one has no peer address.</summary>
     internal static string WithoutAddress(ReplicaId self) => $"member {self.Value} was started without --members: it has no address where another one could reach it; start it again with --members {self.Value}=HOST:PORT";
 
-    private void Propose(ClusterConfiguration next, Action<AnswerKind, string?> answer)
+    /// <summary>Proposes a configuration. The caller has checked <see cref="ValidateLeadership"/> in the same step.</summary>
+    public void Propose(ClusterConfiguration next, Action<AnswerKind, string?> answer)
     {
         _asked = true;
         eventLog.Log(LogEvent.Configuration, 1, $"proposing the configuration {next}");

@@ -240,7 +240,7 @@ internal sealed class PeerFacts(Mesh mesh, PeerFact own)
         }
         if (r.Failed) return false;
         fact = fact with { Closed = [.. closed], Unlisted = [.. unlisted] };
-        if (_facts[from.Id.Value]?.Client != fact.Client) Changes++;
+        if (_facts[from.Id.Value]?.Client != fact.Client || _facts[from.Id.Value]?.Secure != fact.Secure) Changes++;
         _facts[from.Id.Value] = fact;
         _received[from.Id.Value] = _knowsFeatures[from.Id.Value] = true;
         _early[from.Id.Value] = mesh.IsUp(from.Id) ? 0 : from.Directory;

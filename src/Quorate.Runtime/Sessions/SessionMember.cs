@@ -211,6 +211,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
         FrameKind.Convergent => _groups?.Gossip is not { } gossip || gossip.OnFrame(from.Id, body),
         FrameKind.Fences => Fences is null || Fences.OnFrame(now, from.Id, body),
         FrameKind.DecisionHold => _groups is null || _member!.Hold.OnFrame(from.Id, body),
+        FrameKind.Reconfig => Host is null || _member!.Reconfigurer.OnFrame(from.Id, body),
         FrameKind.Load => _loads!.OnFrame(from, body, Partition.Status.Commit),
         FrameKind.Peers => _peers is null || _peers.OnFrame(now, from, body),
         FrameKind.Messages => _messages is null || _messages.OnFrame(from.Id, body),

@@ -68,6 +68,16 @@ internal sealed class AccessGate
         (request.Operation?.Writes ?? request.Path == RequestPath.Command) || (isRefused && request.Path == RequestPath.Http)
         || request.Path == RequestPath.Backup || (isRefused && request.Operation?.Permission == Permission.Administer);
 
+    /// <summary>Checks a ZooKeeper client's reconfig against the users file. Such a client can be a user only by its certificate.</summary>
+    /// <returns>The reason for the refusal, or <see langword="null"/> if the request is allowed.</returns>
+    public string? AuthorizeReconfig(string certificate)
+    {
+        var user = Users is null ? User.Unrestricted
+            : Users.Find(certificate) is { Proof: Proof.Certificate } named ? named
+            : Users.Find(IUsers.Anyone) is { Proof: Proof.None } anyone ? anyone : User.Unknown with { Name = IUsers.Anyone };
+        return Authorize(user, new ClientRequest(OperationTable.Reconfig))?.Reason;
+    }
+
     internal void Forget(ClientAccess access)
     {
         if (access.Node is { } node) _clients.Remove(node);

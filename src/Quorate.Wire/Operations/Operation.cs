@@ -18,6 +18,9 @@ internal enum RequestPath : byte
     /// <summary>A backup connection. The row of <see cref="BackupFrame.Hello"/> covers all of its requests.</summary>
     Backup,
 
+    /// <summary>A ZooKeeper request that needs a permission in addition to its access list. The code is ZooKeeper's.</summary>
+    ZooKeeper,
+
     /// <summary>A request for an <see cref="Operation.Route"/>. The operation code is an <see cref="HttpVerb"/>.</summary>
     Http,
 }
@@ -127,6 +130,7 @@ internal sealed record Operation(
     public bool Writes { get; } = Path switch
     {
         RequestPath.Command => Kind != PrimitiveKind.Session,
+        RequestPath.ZooKeeper => true,
         RequestPath.Gossip => Permission != Permission.Read,
         RequestPath.Http => (HttpVerb)Code is not (HttpVerb.Get or HttpVerb.Head),
         _ => false,

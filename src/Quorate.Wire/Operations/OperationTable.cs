@@ -10,6 +10,8 @@ internal static class OperationTable
 {
     private const int Paths = (int)RequestPath.Http + 1, Codes = byte.MaxValue + 1;
 
+    public static Operation Reconfig { get; } = new(RequestPath.ZooKeeper, default, 16, "reconfig", Permission.Administer, default, None);
+
     public static IReadOnlyList<Operation> All { get; } = new Builder().Build();
 
     private static readonly Operation?[]?[] s_index = Index();
@@ -73,6 +75,7 @@ internal static class OperationTable
             Of(Messages, MessageLimits.Kind);
             Gossip();
             _rows.Add(new(RequestPath.Backup, default, (byte)BackupFrame.Hello, "backup", Permission.AdministerAndReadAll, default, None));
+            _rows.Add(Reconfig);
             HttpMonitoring();
             HttpData();
             HttpAdministration();

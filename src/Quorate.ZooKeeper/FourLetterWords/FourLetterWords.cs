@@ -173,8 +173,8 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
         text.Append(s_invariant, $"dataLogDir={o.DataDirectory}\ndataLogSize={JournalBytes}\n");
         text.Append(s_invariant, $"tickTime={o.TickTimeMillis}\nmaxClientCnxns={o.MaxClientCnxns}\n");
         text.Append(s_invariant, $"minSessionTimeout={o.SmallestTimeout}\nmaxSessionTimeout={o.LargestTimeout}\n");
-        text.Append(s_invariant, $"clientPortListenBacklog=-1\nserverId={sessions.Self.Value}\n");
-        if (metrics is null || sessions.Alone) return text.ToString();
+        text.Append(s_invariant, $"clientPortListenBacklog=-1\nserverId={metrics?.ServerId ?? sessions.Self.Value}\n");
+        if (metrics is null || Mode == "standalone") return text.ToString();
         var more = new List<KeyValuePair<string, string>>();
         metrics.AddConfiguration(more);
         foreach (var (key, value) in more) text.Append(s_invariant, $"{key}={value}\n");

@@ -7,7 +7,8 @@ namespace Quorate.ZooKeeper;
 /// <summary>A member as /zookeeper/config lists it.</summary>
 /// <param name="Address">The HOST:PORT of its peer port.</param>
 /// <param name="Client">The HOST:PORT of its client port as bound, or empty if it has none or it is unknown.</param>
-internal readonly record struct EnsembleMember(byte Id, string Address, bool Votes, string Client, bool IsSelf);
+/// <param name="Line">Its server line, which is shown instead of the other values, or null.</param>
+internal readonly record struct EnsembleMember(byte Id, string Address, bool Votes, string Client, bool IsSelf, ServerLine? Line = null);
 
 /// <summary>Supplies the content of /zookeeper/config from the member's view of its ensemble.</summary>
 internal interface IEnsemble
@@ -35,6 +36,11 @@ internal static class EnsembleConfigWriter
         foreach (var m in members)
         {
             if (m.Address.Length == 0) continue; // a member that started alone and was never given an address
+            if (m.Line is { } line)
+            {
+                text.Append(line).Append('\n');
+                continue;
+            }
             string role = m.Votes ? "participant" : "observer";
             text.Append(CultureInfo.InvariantCulture, $"server.{m.Id}={m.Address}:{NoElectionPort}:{role}");
             if (ClientEndpoints.Reachable(m.Client, m.Address, m.IsSelf) is { Length: > 0 } client) text.Append(';').Append(client);

@@ -1,4 +1,6 @@
+using Quorate.Primitives.Tree;
 using Quorate.Runtime;
+using Quorate.Runtime.Membership;
 
 namespace Quorate.ZooKeeper;
 
@@ -6,18 +8,25 @@ namespace Quorate.ZooKeeper;
 /// This member's view of the ensemble: the applied configuration, and the client addresses that the other members report. Views may differ
 /// briefly, so they are not part of the replicated tree.
 /// </summary>
-internal sealed class EnsembleView(Member member) : IEnsemble
+internal sealed class EnsembleView(Member member, DataTree tree) : IEnsemble
 {
     private ClusterConfiguration? _configuration;
-    private long _facts = -1;
+    private long _facts = -1, _nodeZxid;
+
+    /// <summary>Gets the row of /zookeeper/config.</summary>
+    public int Node => tree.Find("/zookeeper/config"u8);
+
+    /// <summary>Gets the value for <see cref="ReconfigRequest.NodeZxid"/>.</summary>
+    public long NodeZxid => tree.StoredStat(Node).Mzxid;
 
     public bool TryRead(out byte[]? text)
     {
         text = null;
         var configuration = member.Sessions.Configuration;
-        if (ReferenceEquals(configuration, _configuration) && member.Facts.Changes == _facts) return false;
-        (_configuration, _facts) = (configuration, member.Facts.Changes);
-        if (configuration.Members.Length > 1) text = Write(configuration);
+        long nodeZxid = configuration.HasServerLines && Node != 0 ? NodeZxid : 0;
+        if (ReferenceEquals(configuration, _configuration) && member.Facts.Changes == _facts && nodeZxid == _nodeZxid) return false;
+        (_configuration, _facts, _nodeZxid) = (configuration, member.Facts.Changes, nodeZxid);
+        if (configuration.Members.Length > 1 || configuration.HasServerLines) text = Write(configuration);
         return true;
     }
 
@@ -25,18 +34,34 @@ internal sealed class EnsembleView(Member member) : IEnsemble
     /// Formats the configuration. It is a separate method because its lambda allocates a closure on entry, and <see cref="TryRead"/> runs
     /// every turn.
     /// </summary>
-    private byte[] Write(ClusterConfiguration configuration)
+    public byte[] Write(ClusterConfiguration configuration)
     {
-        // A member of the first release does not report its client address.
-        // Clients would drop a member that is missing from the list, so no addresses are listed until all are known.
-        bool complete = !Array.Exists(configuration.Members, IsSilent);
-        var members = configuration.Members.Select(
-            m => new EnsembleMember(m.Id.Value, m.Address, m.Voter, complete ? ClientOf(m.Id) : "", m.Id == member.Options.Self));
-        return EnsembleConfigWriter.Text(members, member.Sessions.ConfigurationIndex);
+        // A member of the first release does not report its client address, and a server line may omit it.
+        // Clients would drop a member that is missing from the list, so no addresses are added until all are known.
+        bool complete = !Array.Exists(configuration.Members, m => m.Server is { } line ? line.ClientAddress.Length == 0 : IsSilent(m));
+        bool secure = Array.Exists(configuration.Members, m => HasPort(m.Server, AddressesOf(m.Id).Secure));
+        var members = configuration.Members.Select(m =>
+        {
+            var (plain, tls) = AddressesOf(m.Id);
+            bool votes = m.Voter || (m.Returning && configuration.HasServerLines);
+            string bound = !complete ? "" : secure ? tls : plain;
+            var shown = new EnsembleMember(m.Id.Value, m.Address, votes, bound, m.Id == member.Options.Self);
+            if (m.Server is not { } line) return shown;
+            bool moved = plain.Length + tls.Length > 0 && !HasPort(line, plain) && !HasPort(line, tls);
+            string client = moved ? ClientEndpoints.Reachable(bound, m.Address, shown.IsSelf) : line.ClientAddress;
+            return shown with { Line = ServerLine.Of(m) with { ClientAddress = client } };
+        });
+        long version = ReconfigRequest.VersionOf(configuration, member.Sessions.ConfigurationIndex, _nodeZxid);
+        return EnsembleConfigWriter.Text(members.OrderBy(static m => m.Line?.Id ?? m.Id), version);
     }
+
+    private static bool HasPort(ServerLine? line, string bound) => line is not null && bound.Length > 0
+        && line.ClientAddress.EndsWith(bound[Math.Max(0, bound.LastIndexOf(':'))..], StringComparison.Ordinal);
 
     private bool IsSilent(ConfiguredMember other) =>
         other.Id != member.Options.Self && member.Mesh.IsUp(other.Id) && member.Facts.Of(other.Id) is null;
 
-    private string ClientOf(ReplicaId id) => id == member.Options.Self ? member.ClientAddress : member.Facts.Of(id)?.Client ?? "";
+    private (string Plain, string Secure) AddressesOf(ReplicaId id) =>
+        id == member.Options.Self ? (member.ClientAddress, member.SecureClientAddress)
+        : member.Facts.Of(id) is { } fact ? (fact.Client, fact.Secure) : ("", "");
 }

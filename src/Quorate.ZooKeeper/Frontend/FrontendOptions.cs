@@ -16,6 +16,9 @@ internal sealed class FrontendOptions : ServingLimits
     /// </summary>
     public string FourLetterWords { get; init; } = "";
 
+    /// <summary>Gets whether clients may change the membership with reconfig.</summary>
+    public bool AllowReconfig { get; init; }
+
     /// <summary>Bytes of the largest frame (jute.maxbuffer).</summary>
     public int MaxRequestBytes { get; init; } = Limits.MaxRequestBytes;
 
@@ -46,6 +49,9 @@ internal interface IMemberMetrics
 {
     /// <summary>standalone, leader, follower or observer.</summary>
     string Mode { get; }
+
+    /// <summary>Gets ZooKeeper's id of this member, which may differ from its member id.</summary>
+    long ServerId { get; }
 
     ulong Term { get; }
     long UptimeMillis { get; }

@@ -87,6 +87,8 @@ internal sealed partial class ZooKeeperConnection
             else Sasl(xid, ref r);
             return true;
         }
+        if (op == OpCode.Reconfig && _frontend.Reconfig is { } calls
+            && (HasQueued || !calls.HasEnded(this, _connection, _identities, xid, r))) return DeferRequest();
         bool numbered = WriteTranslation.IsWrite(op) || op == OpCode.CloseSession;
         if (numbered && !_sessions.WindowOpen)
         {

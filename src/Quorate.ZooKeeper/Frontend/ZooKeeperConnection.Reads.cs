@@ -52,7 +52,8 @@ internal sealed partial class ZooKeeperConnection
                 SetWatches(xid, op, r);
                 return;
             case OpCode.Reconfig:
-                Refuse(xid, ErrorCode.ReconfigDisabled);
+                if (_frontend.Reconfig is { } calls) calls.WriteAnswer(this, Out);
+                else Refuse(xid, ErrorCode.ReconfigDisabled);
                 return;
             case OpCode.DeleteContainer:
                 Refuse(xid, ErrorCode.BadArguments);

@@ -48,6 +48,9 @@ internal sealed class ZooKeeperFrontend : IFrontend
     /// <summary>Gets the audit log, or null if auditing is off.</summary>
     public IAudit? Audit { get; init; }
 
+    /// <summary>Gets the reconfig requests in progress, or null if reconfig is disabled.</summary>
+    public ReconfigCalls? Reconfig { get; init; }
+
     /// <summary>Gets the number of connections, including those that have not completed the handshake.</summary>
     public int ConnectionCount { get; private set; }
 
@@ -143,11 +146,12 @@ internal sealed class ZooKeeperFrontend : IFrontend
     {
         Shares.Poll(now);
         if (_ensemble is not null && _ensemble.TryRead(out byte[]? text)) UpdateEnsemble(text, now);
+        Reconfig?.Poll(now);
         _removable = MaxRemovedPerTurn;
         while (_leaving.Count > 0 && Watches.RemoveOwner(_leaving.Peek(), ref _removable)) _freeSlots.Add(_leaving.Dequeue());
     }
 
-    public long NextWake => _leaving.Count > 0 ? 0 : Shares.NextWake;
+    public long NextWake => _leaving.Count > 0 ? 0 : Math.Min(Shares.NextWake, Reconfig?.NextWake ?? Instant.Never);
 
     /// <summary>
     /// Updates /zookeeper/config and notifies its watchers. The change is dated to the next zxid, because a client that reconnects from
@@ -207,6 +211,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
     internal void Forget(ZooKeeperConnection client)
     {
         _slots[client.Slot] = null;
+        Reconfig?.Forget(client);
         if (Watches.RemoveOwner(client.Slot, ref _removable)) _freeSlots.Add(client.Slot);
         else _leaving.Enqueue(client.Slot);
         ConnectionCount--;

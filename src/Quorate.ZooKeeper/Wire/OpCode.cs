@@ -79,6 +79,8 @@ internal static class ErrorCode
     public const int MarshallingError = -5;
     public const int Unimplemented = -6;
     public const int BadArguments = -8;
+    public const int NewConfigNoQuorum = -13;
+    public const int ReconfigInProgress = -14;
     public const int NoNode = -101;
     public const int NoAuth = -102;
     public const int BadVersion = -103;

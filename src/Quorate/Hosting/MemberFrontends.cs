@@ -59,7 +59,12 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
     {
         var both = (PartitionStateMachine)machine;
         var values = new FourLetterValues(member, sessions, options, clock, process);
-        Frontend = new ZooKeeperFrontend(both.Tree, sessions, options, eventLog, values, new EnsembleView(member)) { Audit = audit };
+        var ensemble = new EnsembleView(member, both.Tree);
+        Frontend = new ZooKeeperFrontend(both.Tree, sessions, options, eventLog, values, ensemble)
+        {
+            Audit = audit,
+            Reconfig = options.AllowReconfig ? new ReconfigCalls(member, both.Tree, ensemble, _gate.AuthorizeReconfig, audit) : null,
+        };
         var typed = new TypedFrontend(both.Store, sessions, Frontend.Shares, new ClusterView(member, eventLog))
         {
             Gate = _gate, Metrics = _typed,
@@ -84,13 +89,17 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
         private static readonly CultureInfo s_invariant = CultureInfo.InvariantCulture;
         private readonly long _began = clock.Now.Micros;
 
-        public string Mode => sessions.Alone ? "standalone" : member.Status.Role switch
+        public string Mode => sessions.Alone && Line is null ? "standalone" : member.Status.Role switch
         {
             Kernel.Role.Leader => "leader",
             Kernel.Role.Learner => "observer",
             Kernel.Role.Peer when member.Status.Leader == member.Options.Self => "leader",
             _ => "follower",
         };
+
+        public long ServerId => Line?.Id ?? member.Options.Self.Value;
+
+        private ServerLine? Line => member.Sessions.Configuration.Find(member.Options.Self)?.Server;
 
         public ulong Term => member.Status.Term;
 
@@ -131,7 +140,7 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
             string port = member.PeerAddress[(member.PeerAddress.LastIndexOf(':') + 1)..];
             long tick = frontend.TickTimeMillis * Instant.MicrosPerMilli;
             lines.Add(new("syncLimit", ((Limits.MaxApplyLagMicros + tick - 1) / tick).ToString(s_invariant)));
-            lines.Add(new("electionPort", port));
+            lines.Add(new("electionPort", Line?.ElectionPort.ToString(s_invariant) ?? port));
             lines.Add(new("quorumPort", port));
             lines.Add(new("peerType", Mode == "observer" ? "1" : "0"));
         }

@@ -150,7 +150,7 @@ public sealed partial class QuorateMember : IRunnable
         Authentication = AuthenticationSettings.Open(Options, _runner.EventLog, _recording),
         FourLetterWords = Options.FourLetterWords, Digest = AuthenticationSettings.DigestFunction(Options.Compatibility, _recording),
         MaxRequestBytes = Options.JuteMaxBuffer, SecurePort = Options.SecureAddress()?.Port ?? -1, ClientAddress = Options.ZooKeeper,
-        DataDirectory = Path.GetFullPath(Options.Data), Memory = Memory,
+        DataDirectory = Path.GetFullPath(Options.Data), Memory = Memory, AllowReconfig = Options.Compatibility.AllowReconfig,
         SecureAddress = Options.SecureAddress()?.ToString() ?? "",
     };
 

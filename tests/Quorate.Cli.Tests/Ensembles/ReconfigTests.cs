@@ -1,0 +1,137 @@
+using Quorate.Interop.Tests.Wire;
+using static Quorate.Cli.Tests.Ensembles.TestEnsemble;
+using static Quorate.ZooKeeper.ErrorCode;
+
+namespace Quorate.Cli.Tests.Ensembles;
+
+[Trait("Tier", "Slow")]
+public sealed class ReconfigTests
+{
+    [Theory]
+    [InlineData("raft")]
+    [InlineData("zab")]
+    [InlineData("multi-paxos")]
+    public async Task An_ensemble_grows_restarts_with_stale_lines_and_shrinks(string protocol)
+    {
+        await using var e = new TestEnsemble(o => o.Protocol = protocol);
+        e.StartAll(1);
+        var first = await e.ConnectAsync(1);
+        Assert.Equal(NewConfigNoQuorum, first.Call(Reconfig, Body(e.Line(2))).Err);
+        e.Start(2, e.Line(1), e.Line(2));
+        await e.UntilAsync(() => first.Call(Reconfig, Body(e.Line(2))).Err == Ok);
+        var second = await e.ConnectAsync(2);
+        second.Must(Reconfig, Body(e.Line(1001, "observer")));
+        string[] joining = [e.Line(1), e.Line(2), e.Line(1001, "observer")];
+        e.Start(1001, joining);
+        var third = await e.ConnectAsync(1001);
+        Assert.True(e.HasMode(1001, "observer"));
+        string text = TextOf(third.Must(Reconfig, Body(all: $"{e.Line(1)},{e.Line(2)},{e.Line(1001)}")));
+        Assert.Equal($"{e.Line(1)}\n{e.Line(2)}\n{e.Line(1001)}\nversion=4", text);
+        Assert.Equal(3, await e[1001].QueryAsync(m => m.Sessions.Configuration.VoterCount));
+
+        await Task.WhenAll(e.StopAsync(1), e.StopAsync(2), e.StopAsync(1001));
+        e.StartAll(1);
+        e.Start(1001, joining);
+        first = await e.ConnectAsync(1);
+        Assert.Equal(text, Read(first));
+        Assert.Equal(NewConfigNoQuorum, first.Call(Reconfig, Body(remove: "1001")).Err);
+        first.Must(Reconfig, Body(remove: "2"));
+        var (leader, other) = e.HasMode(1, "leader") ? (1, 1001) : (1001, 1);
+        (await e.ConnectAsync(other)).Must(Reconfig, Body(e.Line(leader, "observer")));
+        await e.UntilAsync(() => e.HasMode(leader, "observer") && e.HasMode(other, "leader"));
+        Assert.Equal(e.Line(other) + "\nversion=7", TextOf((await e.ConnectAsync(other)).Must(Reconfig, Body(remove: $"{leader}"))));
+    }
+
+    [Fact]
+    public async Task A_Totem_ring_takes_the_change_although_it_may_disconnect_its_clients()
+    {
+        await using var e = new TestEnsemble(o => o.Protocol = "totem");
+        e.Start(3, [.. e.StartAll(1, 2), e.Line(3)]);
+        (await e.ConnectAsync(2)).Connection.Send(RawConnection.Request(100, Reconfig, Body(e.Line(3))));
+        await e.UntilAsync(() => e[3].QueryAsync(m => m.Sessions.Configuration.VoterCount == 3));
+    }
+
+    [Fact]
+    public async Task Of_concurrent_changes_from_one_version_exactly_one_succeeds()
+    {
+        await using var e = new TestEnsemble();
+        e.StartAll(0, 1, 2);
+        RawSession[] clients = [await e.ConnectAsync(0), await e.ConnectAsync(1), await e.ConnectAsync(2)];
+        long version = clients.Select(c => VersionOf(Read(c))).Distinct().Single();
+        byte[][] requests = [.. clients.Select((_, i) => RawConnection.Request(100, Reconfig, Body(e.Line(10 + i), from: version)))];
+        for (int i = 0; i < clients.Length; i++) clients[i].Connection.Send(requests[i]);
+        Assert.Equal([BadVersion, BadVersion, Ok], clients.Select(c => c.Read(100).Err).Order());
+        Assert.All(clients, c => Assert.Equal(version + 1, VersionOf(Read(c))));
+        Assert.All(clients, c => Assert.Equal((3, Node), Assert.Single(c.Events)));
+        Assert.Equal(version + 1, VersionOf(TextOf(clients[0].Must(Reconfig, Body(e.Line(1))))));
+        Assert.Equal(3, await e[0].QueryAsync(m => m.Sessions.Configuration.VoterCount)); // the absent participant has no vote
+        int leader = Enumerable.Range(0, 3).Single(id => e.HasMode(id, "leader"));
+        Assert.DoesNotContain(e.Line(leader), TextOf(clients[leader].Must(Reconfig, Body(remove: $"{leader}"))), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Requests_keep_their_order_and_ZooKeepers_errors()
+    {
+        await using var e = new TestEnsemble();
+        e.StartAll(1);
+        var (admin, client) = (await e.ConnectAsync(1), await e.ConnectAsync(1, isSuper: false));
+        string line = e.Line(100, "observer", "0.0.0.0");
+        Assert.Equal(NoAuth, client.Call(Reconfig, Body(line)).Err);
+        Assert.Equal(BadVersion, client.Call(Reconfig, Body(line, from: 9)).Err);
+        Assert.Equal(MarshallingError, client.Call(Reconfig, []).Err);
+        int longest = Quorate.ZooKeeper.ReconfigCalls.MaxRequestBytes - Body().Length;
+        Assert.Equal(BadArguments, client.Call(Reconfig, Body(new string('x', longest))).Err);
+        Assert.Equal(MarshallingError, client.Call(Reconfig, Body(new string('x', longest + 1))).Err);
+
+        admin.Must(Op.SetAcl, Op.SetAclBody(Node, Acl.Open, -1));
+        Read(client);
+        client.Connection.Send(
+        [
+            .. RawConnection.Request(101, Reconfig, Body(line)), .. RawConnection.Request(102, Op.GetData, Op.PathWatch(Node, false)),
+            .. RawConnection.Request(103, Op.SetAcl, Op.SetAclBody(Node, [new(1, "world", "anyone")], -1)),
+            .. RawConnection.Request(104, Reconfig, Body(remove: "100")),
+        ]);
+        var reply = client.Read(101);
+        Assert.Single(client.Events);
+        Assert.Contains(line, TextOf(reply), StringComparison.Ordinal);
+        Assert.Equal(reply.Body, client.Read(102).Body);
+        Assert.Equal((Ok, NoAuth), (client.Read(103).Err, client.Read(104).Err));
+    }
+
+    [Theory]
+    [InlineData("anyone - read=* write=*", NoAuth, "refused: ")]
+    [InlineData("admin certificate manage=*", NoAuth, "refused: ")]
+    [InlineData("anyone - manage=*", Ok, "done")]
+    public async Task A_users_file_also_restricts_the_super_user(string user, int error, string outcome)
+    {
+        using var files = new TemporaryDirectory();
+        string users = Path.Join(files.Path, "users"), audit = Path.Join(files.Path, "audit");
+        await File.WriteAllTextAsync(users, user + "\n");
+        await using var e = new TestEnsemble(o => (o.Users, o.AuditLog) = (users, audit));
+        e.StartAll(1);
+        Assert.Equal(error, (await e.ConnectAsync(1)).Call(Reconfig, Body(e.Line(2, "observer"))).Err);
+        await e.StopAsync(1);
+        Assert.Matches($"reconfig.*add server.2=.*{outcome}", Assert.Single(await File.ReadAllLinesAsync(audit)));
+    }
+
+    [Fact]
+    public async Task A_cluster_without_lines_drains_a_server_before_it_removes_it()
+    {
+        await using var e = new TestEnsemble(o => (o.Compatibility.Servers, o.Groups) = ([], "g=3:replicas=1"));
+        e.StartAll(1, 2, 3);
+        var client = await e.ConnectAsync(1);
+        await e.UntilAsync(() => e[3].QueryAsync(m => m.Groups!.All.Any(p => p.Sessions.Serving)));
+        string before = Read(client), kept = string.Join(',', before.Split('\n')[..2]);
+        Assert.Equal(ReconfigInProgress, client.Call(Reconfig, Body(all: kept)).Err);
+        await e.UntilAsync(() => client.Call(Reconfig, Body(all: kept, from: VersionOf(before))).Err == Ok);
+        Assert.Equal($"{kept},version={VersionOf(before) + 1:x}", Read(client).Replace('\n', ','));
+    }
+
+    [Fact]
+    public async Task A_standalone_server_cannot_be_reconfigured()
+    {
+        await using var e = new TestEnsemble();
+        e.Start(1);
+        Assert.Equal(Unimplemented, (await e.ConnectAsync(1)).Call(Reconfig, Body(e.Line(2))).Err);
+    }
+}

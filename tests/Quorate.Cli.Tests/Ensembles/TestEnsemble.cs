@@ -1,0 +1,112 @@
+using System.Collections.Concurrent;
+using System.Text;
+using Microsoft.Extensions.Logging;
+using Quorate.Commands;
+using Quorate.Interop.Tests.Wire;
+using Quorate.Shell;
+
+namespace Quorate.Cli.Tests.Ensembles;
+
+/// <summary>Runs members in this process that are configured by server lines.</summary>
+internal sealed class TestEnsemble(Action<QuorateOptions>? configure = null) : ILogger, IAsyncDisposable
+{
+    public const string Node = "/zookeeper/config";
+    public const int Reconfig = 16;
+
+    private readonly TemporaryDirectory _directory = new();
+    private readonly Dictionary<long, int> _ports = [];
+    private readonly Dictionary<long, QuorateMember> _members = [];
+    private readonly List<RawSession> _sessions = [];
+
+    public ConcurrentQueue<string> Lines { get; } = new();
+
+    public QuorateMember this[long id] => _members[id];
+
+    public static byte[] Body(string? add = null, string? remove = null, string? all = null, long from = -1) =>
+        new JuteWriter().String(add).String(remove).String(all).Long(from).ToArray();
+
+    public static string TextOf(Reply reply) => new JuteReader(reply.Body).String()!;
+
+    public static long VersionOf(string text) => Convert.ToInt64(text.Split("version=")[1], 16);
+
+    public static string Read(RawSession session)
+    {
+        session.Must(Op.Sync, Op.JustPath(Node));
+        return TextOf(session.Must(Op.GetData, Op.PathWatch(Node, true)));
+    }
+
+    public string Line(long id, string role = "participant", string host = "127.0.0.1") =>
+        $"server.{id}={host}:{PortOf(id) + 1}:3888:{role};127.0.0.1:{PortOf(id)}";
+
+    public string[] StartAll(params long[] ids)
+    {
+        string[] lines = [.. ids.Select(id => Line(id))];
+        foreach (long id in ids) Start(id, lines);
+        return lines;
+    }
+
+    public void Start(long id, params string[] lines)
+    {
+        var options = new QuorateOptions
+        {
+            Data = Path.Join(_directory.Path, $"{id}"), ZooKeeper = $"127.0.0.1:{PortOf(id)}",
+            SuperDigest = Quorate.ZooKeeper.ZooKeeperConnection.DigestOf("super:test"),
+            Compatibility = { Servers = [.. lines.Select(line => ServerLine.Parse(line, out _)!)], ServerId = id, AllowReconfig = true },
+        };
+        Assert.Null(ServerList.Apply(options, listenOnAllAddresses: false));
+        options.Peer = $"127.0.0.1:{PortOf(id) + 1}";
+        configure?.Invoke(options);
+        (_members[id] = new QuorateMember(options, this)).Start();
+    }
+
+    public async Task StopAsync(long id)
+    {
+        if (_members.Remove(id, out var member)) await member.DisposeAsync();
+    }
+
+    public async Task<RawSession> ConnectAsync(long id, bool isSuper = true)
+    {
+        await UntilAsync(() => this[id].IsServing);
+        var session = new RawSession(PortOf(id), timeOut: 30_000);
+        _sessions.Add(session);
+        if (isSuper) session.Must(Op.Auth, Op.AuthBody("digest", "super:test"));
+        return session;
+    }
+
+    public string Ask(long id, string word)
+    {
+        using var connection = new RawConnection(PortOf(id));
+        connection.Send(Encoding.ASCII.GetBytes(word));
+        return Encoding.UTF8.GetString(connection.ReadToEnd());
+    }
+
+    public bool HasMode(long id, string mode) => Ask(id, "srvr").Contains("Mode: " + mode, StringComparison.Ordinal);
+
+    public Task UntilAsync(Func<bool> condition) => UntilAsync(() => Task.FromResult(condition()));
+
+    public async Task UntilAsync(Func<Task<bool>> condition)
+    {
+        for (int tries = 0; !await condition(); tries++)
+        {
+            if (tries == 1000) Assert.Fail(string.Join('\n', Lines.TakeLast(30)));
+            await Task.Delay(20);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        _sessions.ForEach(static session => session.Dispose());
+        await Task.WhenAll(_members.Values.Select(static member => member.DisposeAsync().AsTask()));
+        _directory.Dispose();
+    }
+
+    public IDisposable? BeginScope<TState>(TState state) where TState : notnull => null;
+
+    public bool IsEnabled(LogLevel logLevel) => logLevel >= LogLevel.Information;
+
+    public void Log<TState>(
+        LogLevel logLevel, EventId eventId, TState state, Exception? exception, Func<TState, Exception?, string> formatter) =>
+        Lines.Enqueue(formatter(state, exception));
+
+    private int PortOf(long id) => _ports.TryGetValue(id, out int port) ? port : _ports[id] = PortClaims.Claim(2)!.Value;
+}
