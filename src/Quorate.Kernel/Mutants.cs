@@ -40,6 +40,9 @@ enum Mutant
     // A new cluster that begins with one survivor
     NewClusterLetsInAtOnce, NewClusterCountsOn, NewClusterWithoutTail, NewClusterTakesAnyVote, NewClustersAlike,
 
+    // A new cluster that begins with ZooKeeper's data
+    ImportIgnoresEpoch, ImportCountsEmptyMembers, ImportAcceptedWithoutData,
+
     // A leader whose disk is full
     FullLeaderStays, FullLeaderHandsOverToAnybody,
 

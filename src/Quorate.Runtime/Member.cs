@@ -27,6 +27,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
 
     // These are null in a member that needs no bootstrap, because it keeps no history either.
     private ClusterBootstrap? _bootstrap;
+    private ImportFormation? _import;
     private PeerFacts? _facts;
     private StaleDirectoryDetector? _staleDirectories;
     private Instant _now;
@@ -62,7 +63,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
 
     public ReplicaStatus Status => Host?.Status ?? default;
     public ulong ClusterId => Formed ? Store.Identity.ClusterId : 0;
-    public bool Formed => _bootstrap is null ? _kind.UnformedCluster != 0 : _bootstrap.Formed is not null;
+    public bool Formed => _bootstrap is null ? _kind.UnformedCluster != 0 : _bootstrap.Formed is { } formed && _import!.IsInstalled(formed);
 
     public bool Serving => !_closing && Formed && _kind.Serving;
 
@@ -75,7 +76,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     public ClusterConfiguration Listed => new([.. _options.Members.Select(m => new ConfiguredMember(m.Id, 0, true, m.Address))]);
 
     /// <summary>Gets the failed write of the journal or identity file that must stop the member (storage.md §2.5, §6.1).</summary>
-    public DiskException? Failed => _unsaved ?? _store?.Failed;
+    public DiskException? Failed => _unsaved ?? _import?.Failed ?? _store?.Failed;
 
     /// <summary>
     /// Opens the store, starts listening and starts the member. If it throws StorageRefusal, DiskException or NetworkException, no client
@@ -116,7 +117,8 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
 
     private void StartBootstrap(BootstrapRecord? stored)
     {
-        _bootstrap = new ClusterBootstrap(_options, _store!.Identity.Directory, _mesh!, this, Notes);
+        _import = new ImportFormation(_options, Disk, _store!, _mesh!, Notes);
+        _bootstrap = new ClusterBootstrap(_options, _store!.Identity.Directory, _mesh!, this, Notes, _import);
         _bootstrap.Start(stored, _wasFormed, _options.Group?.Formed);
         if (_unsaved is { } unsaved) throw unsaved;
     }
@@ -180,7 +182,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
         get
         {
             long wake = Math.Min(_mesh!.NextWake, _kind.NextWake);
-            if (_bootstrap is not null) wake = Math.Min(wake, _bootstrap.NextWake);
+            if (_bootstrap is not null) wake = Math.Min(wake, Math.Min(_bootstrap.NextWake, _import!.NextWake(_now)));
             if (Host is not null && _staleDirectories is not null) wake = Math.Min(wake, _staleDirectories.NextWake);
             if (_memory is not null) wake = Math.Min(wake, _memory.NextWake);
             return Math.Min(wake, _store!.NextWake);
@@ -216,6 +218,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
     public void Dispose()
     {
         _kind.Stop();
+        _import?.Dispose();
         _store?.Dispose();
         _store = null;
     }
@@ -242,6 +245,7 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
 
     private void BeginWhenFormed()
     {
+        if (Host is null && _bootstrap?.Formed is { } formed) _import!.Install(formed);
         if (Host is not null || !Formed) return;
         var seed = new byte[8];
         Seed.Fill(seed);

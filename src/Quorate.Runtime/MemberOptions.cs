@@ -79,6 +79,9 @@ internal sealed class MemberOptions
     /// <summary>Gets the files of <see cref="Bootstrap.MemorySeeds"/>. There are none except at the first start after a restore.</summary>
     public string[] MemorySeeds { get; init; } = [];
 
+    /// <summary>Gets the ZooKeeper data that this unformed member has converted, or null if it does not import.</summary>
+    public Bootstrap.ImportedState? Import { get; init; }
+
     /// <summary>Gets the member's labels, such as its zone and rack, which groups use for placement.</summary>
     public IReadOnlyList<Wire.Label> Labels { get; init; } = [];
 

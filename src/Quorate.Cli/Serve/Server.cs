@@ -57,6 +57,7 @@ internal static class Server
         var (lifecycle, events) = (MemberRunner.Of(member).Lifecycle, MemberRunner.Of(member).EventLog);
         RequestDelegate answer = new PlainRouter(MemberHttp.RoutesOf(member)).AnswerAsync;
         await using var stopping = stop.Register(() => lifecycle.Stopping(interrupt.Reason));
+        MemberRunner.Of(member).ImportCancellation = stop;
         using var pid = PidFile.Write(options.PidFile);
         // The HTTP server starts in parallel with the member.
         var opening = http is { } at ? Task.Run(() => HttpServer.StartAsync(at, answer, certificates, events), CancellationToken.None)
@@ -81,6 +82,10 @@ internal static class Server
         catch (QuorateConfigurationException error)
         {
             throw new CommandException(error.Message);
+        }
+        catch (OperationCanceledException) when (stop.IsCancellationRequested)
+        {
+            return null; // the next start repeats the import
         }
         catch (IOException error)
         {

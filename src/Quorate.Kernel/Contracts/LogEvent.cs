@@ -129,6 +129,9 @@ internal enum LogEvent
     /// <summary>A member's data directory is an older copy: the member has run with newer data before.</summary>
     OlderCopy = 1441,
 
+    /// <summary>The import of ZooKeeper's data reports its progress, a warning about the data, or a failure.</summary>
+    Import = 1442,
+
     /// <summary>The event loop stalled, or is spinning without work.</summary>
     SlowTurn = 1500,
 

@@ -55,6 +55,9 @@ internal sealed partial class ByteSlabs
     /// <summary>Returns the array of a large piece, which is immutable, or null for a piece within a slab.</summary>
     public byte[]? OwnArray(uint at, int length) => length > MaxPiece ? _own[at] : null;
 
+    /// <summary>Returns the bytes that a piece of this length adds to <see cref="Live"/>.</summary>
+    public static int LiveBytesOf(int length) => length is 0 or > MaxPiece ? length : SizeOf(ClassOf(length));
+
     public uint Store(ReadOnlySpan<byte> bytes)
     {
         uint at = Allocate(bytes.Length);

@@ -4,10 +4,10 @@ namespace Quorate.Primitives.Tree;
 internal sealed partial class DataTree : IMeasuredState
 {
     /// <summary>Bytes of a row, of its share of the index, of a side, and of a typical ephemeral node in all.</summary>
-    private const int SlotMemory = 64, IndexMemory = 16, SideMemory = 64, EphemeralMemory = 512;
+    internal const int SlotMemory = 64, IndexMemory = 16, SideMemory = 64, EphemeralMemory = 512;
 
     /// <summary>An access list is kept encoded, decoded and in an index.</summary>
-    private const int AccessListCopies = 4;
+    internal const int AccessListCopies = 4;
 
     public MemoryUse Memory
     {

@@ -7,7 +7,7 @@ namespace Quorate.Primitives.Tree;
 /// </summary>
 internal sealed partial class DataTree : IEncodedRows
 {
-    private const uint SnapshotMark = 0x31_54_44_51;   // QDT1
+    internal const uint SnapshotMark = 0x31_54_44_51;   // QDT1
     private const int SnapshotRowBytes = 41;
     private const int SnapshotSideBytes = 44;
     private readonly List<FrozenRows> _frozen = [];

@@ -78,7 +78,8 @@ internal static class NodeOwner
 
     public static long OfTtl(long ttl) => TtlMark | ttl;
 
-    public static bool IsTtl(long owner) => (owner & TtlMark) == TtlMark;
+    // The sessions of ZooKeeper's server 255 also begin with 0xff, but continue with a timestamp.
+    public static bool IsTtl(long owner) => (owner & ~MaxTtl) == TtlMark;
 
     public static long Ttl(long owner) => owner & MaxTtl;
 

@@ -19,4 +19,10 @@ internal enum BootstrapFrame : byte
 
     /// <summary>The receiver was removed from the configuration (<see cref="Membership.RemovalNotifier"/>).</summary>
     Removed = 5,
+
+    /// <summary>Requests a part of the converted ZooKeeper data (<see cref="SeedTransfer"/>).</summary>
+    SeedRequest = 6,
+
+    /// <summary>The requested part.</summary>
+    SeedChunk = 7,
 }

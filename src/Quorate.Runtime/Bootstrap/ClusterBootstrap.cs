@@ -17,7 +17,10 @@ internal sealed record BootstrapRecord(long Number, ClusterConfiguration Configu
     public const string Raft = "raft";
 
     private const byte FormatRaft = 1, FormatWithProtocol = 2, FormatWithRules = 3;
-    private const byte LargeRequestsFlag = 0x80;
+    private const byte LargeRequestsFlag = 0x80, ImportFlag = 0x40;
+
+    /// <summary>Gets the ZooKeeper data that the cluster starts from, if any. Older releases cannot decode such a record.</summary>
+    public ImportedState? Import { get; init; }
 
     /// <summary>Gets a value indicating whether the cluster uses large log entries (<see cref="RequestLimit"/>).</summary>
     public bool LargeRequests { get; init; }
@@ -26,11 +29,13 @@ internal sealed record BootstrapRecord(long Number, ClusterConfiguration Configu
     {
         var w = new ByteWriter(256);
         byte format = Rules.Length > 0 ? FormatWithRules : Protocol == Raft ? FormatRaft : FormatWithProtocol;
+        if (Import is not null) format |= ImportFlag;
         w.Byte(LargeRequests ? (byte)(format | LargeRequestsFlag) : format);
         w.Int64(Number);
         w.Sized(Configuration.Encode());
         if (Protocol != Raft || Rules.Length > 0) w.Text(Protocol);
         if (Rules.Length > 0) w.Text(Rules);
+        Import?.Write(w);
         return w.Written.ToArray();
     }
 
@@ -38,13 +43,17 @@ internal sealed record BootstrapRecord(long Number, ClusterConfiguration Configu
     public static BootstrapRecord? Decode(ReadOnlySpan<byte> bytes)
     {
         var r = new ByteReader(bytes);
-        int flags = r.Byte(), format = flags & ~LargeRequestsFlag;
+        int flags = r.Byte(), format = flags & ~(LargeRequestsFlag | ImportFlag);
         if (format is not (FormatRaft or FormatWithProtocol or FormatWithRules)) return null;
         long number = r.Int64();
         var configuration = ClusterConfiguration.Decode(r.Sized());
         string protocol = format == FormatRaft ? Raft : r.Text(), rules = format == FormatWithRules ? r.Text() : "";
+        var import = (flags & ImportFlag) == 0 ? null : ImportedState.Read(ref r);
         if (!r.Ok || configuration is null || configuration.Members.Any(static m => m.Id.Value is 0 or byte.MaxValue)) return null;
-        return new BootstrapRecord(number, configuration, protocol, rules) { LargeRequests = flags != format };
+        return new BootstrapRecord(number, configuration, protocol, rules)
+        {
+            LargeRequests = (flags & LargeRequestsFlag) != 0, Import = import,
+        };
     }
 
     /// <summary>
@@ -85,7 +94,8 @@ internal interface IBootstrapStore
 /// all directory ids, and every listed member syncs it. A member is permanently formed once it knows that all have done so. Until then, no
 /// member votes, and a later offer may replace the list. An unformed member adopts the record of a formed one.
 /// </summary>
-internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory, Mesh mesh, IBootstrapStore store, IEventLog eventLog)
+internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory, Mesh mesh, IBootstrapStore store, IEventLog eventLog,
+    ImportFormation import)
 {
     private readonly ReplicaId _self = options.Self;
     private readonly string _protocol = options.Protocol.Name;
@@ -150,10 +160,16 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
         if (h.Directory != directory) h = default;
         h.Up = true;
         h.Directory = directory;
+        import.OnLinkChanged(peer);
         if (Formed is null) Announce(peer);
     }
 
-    public void OnLinkDown(ReplicaId peer) => _peers[peer.Value] = default;
+    public void OnLinkDown(ReplicaId peer)
+    {
+        _peers[peer.Value] = default;
+        import.OnLinkChanged(peer);
+        import.Choice.Forget(peer);
+    }
 
     /// <summary>Repeats this member's announcement and, at the lowest id, the offer.</summary>
     public void Poll(Instant now)
@@ -192,16 +208,20 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
     public bool OnFrame(in Sender from, ReadOnlySpan<byte> body, ClusterConfiguration present)
     {
         var r = new ByteReader(body);
-        switch ((BootstrapFrame)r.Byte())
+        var frame = (BootstrapFrame)r.Byte();
+        switch (frame)
         {
             case BootstrapFrame.Announce:
                 ulong hash = r.UInt64();
                 string[] settings = r.AtEnd ? [] : [r.Text(), r.Text(), r.Text()]; // members of the first release send the hash alone
+                var imported = r.AtEnd ? null : ImportedState.Read(ref r);
+                if (!r.Failed && Formed is null) import.Choice.OnAnnounce(from.Id, imported);
                 if (!r.Failed) OnAnnounce(from, hash, settings, present);
                 break;
             case BootstrapFrame.Offer: OnOffer(from, r.Sized(), present); break;
             case BootstrapFrame.Accept: OnAccept(from, r.Int64()); break;
             case BootstrapFrame.Formed: OnFormed(from, r.Sized()); break;
+            case BootstrapFrame.SeedRequest or BootstrapFrame.SeedChunk: import.OnFrame(from.Id, frame, ref r); break;
             default: r.Fail(); break;
         }
         return !r.Failed;
@@ -239,7 +259,7 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
         ;
 
     private BootstrapRecord NextOffer(ClusterConfiguration configuration) =>
-        new((_offer?.Number ?? 0) + 1, configuration, _protocol) { LargeRequests = options.LargeRequests };
+        new((_offer?.Number ?? 0) + 1, configuration, _protocol) { LargeRequests = options.LargeRequests, Import = options.Import };
 
     /// <summary>Sends an offer once all members are linked and have the same list. Only the lowest id calls it.</summary>
     private void Propose()
@@ -256,7 +276,9 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
         }
         if (present < (WithQuorum ? _listed.Length / 2 + 1 : _listed.Length)) return;
         var configuration = Configure(members);
-        if ((_offer is null || !_offer.Members.SequenceEqual(configuration.Members)) && !Offer(NextOffer(configuration))) return;
+        if (!import.Choice.TryChoose(configuration, out var imported)) return;
+        bool isCurrent = _offer is not null && _offer.Members.SequenceEqual(configuration.Members) && _offer.Import == imported;
+        if (!isCurrent && !Offer(NextOffer(configuration) with { Import = imported })) return;
         foreach (var (id, _) in _listed)
             if (id != _self && !_peers[id.Value].Accepted) SendList(id, BootstrapFrame.Offer, _offer!);
     }
@@ -287,7 +309,7 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
             return;
         }
         if (_listed.Length == 0 || from.Id != _listed[0].Id || from.Id == _self) return;
-        if (!offer.Contains(_self, ownDirectory) || !offer.Contains(from.Id, from.Directory)) return;
+        if (!offer.Contains(_self, ownDirectory) || !offer.Contains(from.Id, from.Directory) || !import.MayAccept(offer)) return;
         if (_offer is null || offer.Number != _offer.Number || !offer.Members.SequenceEqual(_offer.Members))
         {
             if (!store.Save(0, offer.Encode(), false)) return;
@@ -302,6 +324,7 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
     private void OnAccept(in Sender from, long number)
     {
         if (Formed is not null || _offer is null || number != _offer.Number || !_offer.Contains(from.Id, from.Directory)) return;
+        if (!import.MayAccept(_offer)) return; // the peer accepts again when the offer is repeated
         _peers[from.Id.Value].Accepted = true;
         int accepted = 1;
         foreach (var m in _offer.Members)
@@ -328,6 +351,7 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
             _mismatchLogged = true;
             return;
         }
+        if (!import.MayJoin(list)) return;
         eventLog.Log(LogEvent.Formed, 1, $"member {from.Id.Value} belongs to an existing cluster: joining that cluster");
         Complete(list);
     }
@@ -349,6 +373,7 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
         w.Byte((byte)BootstrapFrame.Announce);
         w.UInt64(ListHash);
         foreach (string setting in Settings) w.Text(setting);
+        options.Import?.Write(w);
         mesh.End(to);
     }
 

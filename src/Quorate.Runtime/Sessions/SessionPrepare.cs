@@ -257,6 +257,7 @@ internal sealed class SessionPrepare(SessionTable table, IStateMachine machine, 
     public RevocationTarget? FindTarget(long session, long requester)
     {
         if (StateOf(session) is not { Ended: false, Attached.Member: var member } target) return null;
+        if (target.Attached == SessionTable.Imported) return new(target.TimeoutMillis, member, IsPermitted: true);
         bool trustsOthers = table.Find(session) is not { Locks.Length: > 0 };
         return new(target.TimeoutMillis, member, member != 0 && (trustsOthers || StateOf(requester).Attached.Member == member));
     }

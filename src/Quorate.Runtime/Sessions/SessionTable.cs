@@ -180,7 +180,7 @@ internal sealed class SessionTable
     }
 
     /// <summary>The id of the hold-back session, which belongs to no member or client. See <see cref="BeginRecovery"/>.</summary>
-    private const long HoldBackId = long.MaxValue;
+    public const long HoldBackId = long.MaxValue;
 
     /// <summary>
     /// Turns the state of a lost cluster's survivor into that of a new cluster. Epochs and session ids continue far above any that the lost
@@ -220,6 +220,21 @@ internal sealed class SessionTable
     {
         long id = IdOf(member, ++SessionCounter);
         return Insert(new Session { Id = id, Password = password, TimeoutMillis = timeoutMillis, Attached = attachment, Locks = locks ?? [] });
+    }
+
+    /// <summary>
+    /// Gets the attachment of an imported session whose client has not reconnected. It matches no connection. The default value would mean
+    /// that no client may attach.
+    /// </summary>
+    public static Attachment Imported => new(0, 0, -1);
+
+    /// <summary>Creates a table of sessions that ZooKeeper has opened (import.md §2).</summary>
+    public static SessionTable Import(IEnumerable<(long Id, UInt128 Password, int TimeoutMillis)> sessions, long sessionCounter)
+    {
+        var table = new SessionTable { SessionCounter = sessionCounter };
+        foreach (var (id, password, timeout) in sessions)
+            table.Insert(new Session { Id = id, Password = password, TimeoutMillis = timeout, Attached = Imported });
+        return table;
     }
 
     private readonly SortedDictionary<long, SessionClaim> _claims = [];

@@ -23,13 +23,16 @@ internal static class StateSnapshots
     }
 
     /// <summary>Writes the slice with the configuration and the session table.</summary>
-    public static void WriteHost(SessionHost sessions, ByteWriter host)
+    public static void WriteHost(SessionHost sessions, ByteWriter host) =>
+        WriteHost(new ConfigurationAt(sessions.ConfigurationIndex, sessions.Configuration), sessions.Table, host);
+
+    public static void WriteHost(ConfigurationAt at, SessionTable table, ByteWriter host)
     {
         host.Clear();
         host.Byte(HostSlice);
-        host.Int64(sessions.ConfigurationIndex);
-        host.Sized(sessions.Configuration.Encode());
-        sessions.Table.WriteTo(host);
+        host.Int64(at.Index);
+        host.Sized(at.Configuration.Encode());
+        table.WriteTo(host);
     }
 
     /// <summary>Writes the next rows. Returns true if they were the last.</summary>

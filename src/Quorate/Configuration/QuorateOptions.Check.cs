@@ -44,7 +44,7 @@ public sealed partial class QuorateOptions
     private string? CheckProtocol()
     {
         if (!Protocols.Contains(Protocol)) return InvalidValue("protocol", Protocol, Or(Protocols));
-        if (CheckKeys() is { } unkeyed) return unkeyed;
+        if ((Migration.Import.ImportStart.ValidateSettings(this) ?? CheckKeys()) is { } unsupported) return unsupported;
         if (Quorums != "majority" && GroupProtocol.Find(Protocol, Agreement()) is not { CountsByRule: true })
             return InvalidValue("quorums", Quorums,
                 $"'majority' when the protocol is {Protocol}; multi-paxos and zab support other quorum rules");

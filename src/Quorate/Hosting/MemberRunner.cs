@@ -1,7 +1,9 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Quorate.Doors;
+using Quorate.Migration.Import;
 using Quorate.Runtime;
+using Quorate.Runtime.Bootstrap;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Recorder;
 using Quorate.Shell;
@@ -90,6 +92,12 @@ internal sealed class MemberRunner : IAsyncDisposable
     /// <summary>Completes when the member has stopped, with the failure, or with null after a requested stop.</summary>
     public Task<Exception?> Ended => _ended.Task;
 
+    /// <summary>Gets or sets the token that interrupts an import. The start then throws <see cref="OperationCanceledException"/>.</summary>
+    public CancellationToken ImportCancellation { get; set; }
+
+    /// <inheritdoc cref="MemberOptions.Import"/>
+    public ImportedState? Import { get; private set; }
+
     public SocketNetwork Network => _network!;
     public FileDisk Disk => _disk!;
     public MemberTls? Tls { get; private set; }
@@ -162,6 +170,7 @@ internal sealed class MemberRunner : IAsyncDisposable
     {
         _network = SocketNetwork.ForThisPlatform(EventLog);
         _disk = new FileDisk(_network.Wakeup.Signal);
+        Import = new ImportStart(_disk, Options, EventLog).Run(ImportCancellation);
         _turn = _kind.Open();
         _turn.Served = _serving.SetResult;
         _turn.BecameReady = _ready.SetResult;

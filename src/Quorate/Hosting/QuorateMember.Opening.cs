@@ -191,7 +191,7 @@ public sealed partial class QuorateMember : IRunnable
             SecureClients = Options.SecureAddress() is { } at && secure is not null ? (at.ToString(), secure) : null,
             Group = _keyedIdentity?.Group, Signatures = _signatures, Links = _links, Agreement = agreement, Memory = frontend.Memory,
             Groups = Options.WantedGroups(), Labels = Options.ParsedLabels(), Release = QuorateVersion.Text,
-            HttpLogin = _memberLogin?.Hash ?? "", MemorySeeds = _firstStart?.MemorySeeds ?? [],
+            HttpLogin = _memberLogin?.Hash ?? "", MemorySeeds = _firstStart?.MemorySeeds ?? [], Import = _runner.Import,
             Protocol = GroupProtocol.Find(Options.Protocol, agreement with { Rules = _keyedIdentity?.Group.Rules ?? new() })!,
             Quorums = QuorumChoice.Parse(Options.Quorums, ServerList.VotersOf(Options), out _)!,
             Servers = ServerList.Of(Options), ServersVersion = Options.Compatibility.ConfigVersion,
