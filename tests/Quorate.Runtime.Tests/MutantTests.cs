@@ -66,6 +66,11 @@ public class MutantTests
         [Mutant.NewClusterTakesAnyVote] = () =>
             new SurvivorTests().Votes_of_an_older_ballot_are_taken_as_far_as_they_rest_on_what_is_there(),
         [Mutant.NewClustersAlike] = () => new SurvivorTests().Two_clusters_that_begin_with_one_state_count_differently(),
+        [Mutant.ImportIgnoresEpoch] = () =>
+            new ImportFormationTests().The_highest_epoch_wins_and_no_member_is_indispensable("raft", 1, 2, 3),
+        [Mutant.ImportAcceptedWithoutData] = () =>
+            new ImportFormationTests().The_highest_epoch_wins_and_no_member_is_indispensable("raft", 1, 2, 3),
+        [Mutant.ImportCountsEmptyMembers] = () => new ImportFormationTests().A_majority_forms_only_if_those_with_data_are_a_quorum(),
         [Mutant.GoneWritesKeepRoom] = () => new StreamStories().Writes_of_clients_that_were_hung_up_leave_their_room_to_other_partitions(),
         [Mutant.PlacementLeadsFromOne] = () => new PlacementTests().Three_members_lead_a_group_in_turn(),
         [Mutant.PlacementSharesHost] = () => new PlacementTests().Ten_thousand_clusters_have_their_replicas_and_leaders_spread(),

@@ -1,0 +1,163 @@
+using System.Net;
+using System.Net.Sockets;
+using Quorate.Backups;
+using Quorate.Cli.Tests.Restore;
+using Quorate.Commands;
+using Quorate.Migration.Export;
+using Quorate.Migration.Import;
+using Quorate.ZooKeeper;
+
+namespace Quorate.Cli.Tests.Import;
+
+[Trait("Tier", "Slow")]
+public sealed class ImportStartTests
+{
+    private const int NoNode = -101, NodeExists = -110, Sequential = 2;
+
+    [Fact]
+    public async Task Sessions_continue_over_TLS_links_with_members_that_were_behind_or_empty()
+    {
+        await using var members = new TestMembers();
+        using var authority = new Authority();
+        string list = TestMembers.ListOf(1, 2, 3);
+        SampleServer.Write(members.PathOf("1"), SampleServer.Zxid - 1, sessions: []);
+        SampleServer.Write(members.PathOf("3"), dataBytes: 1_048_000);
+        var all = Enumerable.Range(1, 3).Select(id =>
+        {
+            var options = Importing(members, id, list);
+            (options.TlsCertificate, options.TlsAuthority, options.TlsMembers) = (authority.Give($"m{id}"), authority.File, "true");
+            return members.Start(options);
+        }).ToArray();
+        await members.UntilAsync(() => all.All(static member => member.IsReady));
+        using var session = new ResumedSession(all[0].ZooKeeper, SampleServer.Sessions[0]);
+        var created = session.Send(OpCode.Create, "/app/n", "", 1, 31, "world", "anyone", Sequential);
+        Assert.EndsWith("/app/n0000000040", created.Body, StringComparison.Ordinal);
+        Assert.True(created.Zxid >> 32 > SampleServer.Zxid >> 32);
+        foreach (long id in SampleServer.Sessions[1..])
+        {
+            using var other = new ResumedSession(all[1].ZooKeeper, id);
+            Assert.Equal(0, session.Send(OpCode.SetData, $"/locks/{id:x}", "", 3).Error);
+            other.Send(OpCode.CloseSession);
+            Assert.Equal(NoNode, session.Send(OpCode.Delete, $"/locks/{id:x}", -1).Error);
+        }
+        // Only the child watch has missed a change.
+        Assert.EndsWith("/locks", session.Send(OpCode.SetWatches, SampleServer.Zxid, 1, "/app", 0, 1, "/locks").Body, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task An_imported_cluster_supports_groups_backups_and_new_members()
+    {
+        await using var members = new TestMembers();
+        using var backup = new MemoryStream();
+        string own = TestMembers.ListOf(1), added = TestMembers.ListOf(2);
+        SampleServer.Write(members.PathOf("1"), ImageImport.MaxEpoch << 32, sessions: []);
+        var first = members.Start(Importing(members, 1, own));
+        await using (var writer = await members.ConnectAsync(first)) await SampleData.WriteAndBackUpAsync(writer, first.ZooKeeper, backup);
+        await first.AddAsync(2, added[2..]);
+        var second = members.Start(members.Options("2", 2, $"{own},{added}"));
+        await members.UntilAsync(() => second.IsReady);
+        Assert.Equal(NodeExists, SampleData.CreateZnode(second.ZooKeeper).Error);
+        backup.Position = 0;
+        new ClusterRestore(members.Options("restored")).Run(backup);
+        var restored = members.Start(members.Options("restored"));
+        await using var client = await members.ConnectAsync(restored);
+        await SampleData.CheckAsync(client, restored.ZooKeeper);
+    }
+
+    [Fact]
+    public async Task The_flag_is_safe_to_leave_on_until_ZooKeeper_runs_again()
+    {
+        await using var members = new TestMembers();
+        var (options, folder) = (Importing(members), members.PathOf("1/version-2"));
+        SampleServer.Write(members.PathOf("1"));
+        byte[] before = File.ReadAllBytes(Directory.GetFiles(folder).Single());
+        Assert.Equal(0, await CreateOnceAsync(members, options));
+        Assert.Equal(NodeExists, await CreateOnceAsync(members, options));
+        Assert.Equal(before, File.ReadAllBytes(Directory.GetFiles(folder).Single()));
+        File.SetLastWriteTimeUtc(Directory.GetFiles(folder).Single(), DateTime.UnixEpoch);
+        Assert.Equal(NodeExists, await CreateOnceAsync(members, options));
+        AssertRefused(members, "imported with storage=disk", static o => o.Storage = "mapped");
+        SampleServer.Write(members.PathOf("1"), SampleServer.Zxid + 1);
+        AssertRefused(members, "moved past the import");
+        AssertRefused(members, "moved past the import", static o => (o.Compatibility.Import, o.Compatibility.DataDir) = (false, ""));
+        Directory.Delete(folder, recursive: true);
+        Assert.Equal(NodeExists, await CreateOnceAsync(members, options));
+    }
+
+    [Fact]
+    public async Task A_ZooKeeper_directory_is_never_ignored_by_a_new_member()
+    {
+        await using var members = new TestMembers();
+        AssertRefused(members, "contains no ZooKeeper data");
+        await CreateOnceAsync(members, members.Options("old"));
+        SampleServer.Write(members.PathOf("1"));
+        SampleServer.Write(members.PathOf("old"));
+        AssertRefused(members, "--import", static o => o.Compatibility.Import = false);
+        foreach (string data in new[] { "1", "1/version-2/" })
+            AssertRefused(members, "--import", o => (o.Compatibility.Import, o.Compatibility.DataDir, o.Data) = (false, "", members.PathOf(data)));
+        AssertRefused(members, "storage=memory", static o => o.Storage = "memory");
+        AssertRefused(members, "protocol pbft", static o => o.Protocol = "pbft");
+        AssertRefused(members, "did not import", o => o.Data = members.PathOf("old"));
+        Assert.Equal(2, Directory.GetFileSystemEntries(members.PathOf("1"), "*", SearchOption.AllDirectories).Length);
+        Assert.Equal(NodeExists, await CreateOnceAsync(members, members.Options("old")));
+    }
+
+    [Fact]
+    public void Killed_processes_import_again_and_an_observer_joins()
+    {
+        using var directory = new TemporaryDirectory();
+        int port = PortClaims.Claim(9);
+        string Line(int id, string role) => $"server.{id}=127.0.0.1:{port + id}:{port + 3 + id}:{role};127.0.0.1:{port + 6 + id}";
+        Command Serve(int id)
+        {
+            string dataDir = Directory.CreateDirectory(Path.Join(directory.Path, $"{id}")).FullName, file = dataDir + ".cfg";
+            File.WriteAllText(Path.Join(dataDir, "myid"), $"{id}");
+            File.WriteAllLines(file,
+                [$"dataDir={dataDir}", "admin.enableServer=false", Line(0, "participant"), Line(1, "participant"), Line(2, "observer")]);
+            return Command.Start("serve", "--zoo-cfg", file, "--import");
+        }
+        SampleDirectory.Write(Path.Join(directory.Path, "0"), nodes: 20_000);
+        SampleDirectory.Write(Path.Join(directory.Path, "2"), nodes: 1);
+        using (var election = new TcpListener(IPAddress.Loopback, port + 3))
+        {
+            election.Start();
+            using var refused = Serve(0);
+            Assert.Equal(2, refused.WaitForEnd(30));
+            Assert.Contains("stop all ZooKeeper servers", refused.Error, StringComparison.Ordinal);
+        }
+        foreach (string step in new[] { "importing ZooKeeper", "sessions (epoch" })
+        {
+            using var killed = Serve(0);
+            killed.WaitFor(log => log.Contains(step, StringComparison.Ordinal));
+            killed.Signal(9);
+            killed.WaitForEnd(30);
+        }
+        SampleServer.Write(Path.Join(directory.Path, "0"));
+        using Command observer = Serve(2), empty = Serve(1), source = Serve(0);
+        observer.WaitFor(static log => log.Contains("ready:", StringComparison.Ordinal));
+        using var session = new ResumedSession($"127.0.0.1:{port + 8}", SampleServer.Sessions[0]);
+        Assert.Equal(0, session.Send(OpCode.SetData, "/app", "", 3).Error);
+    }
+
+    private static QuorateOptions Importing(TestMembers members, int id = 1, string list = "")
+    {
+        var options = members.Options($"{id}/quorate", id, list);
+        options.Compatibility.DataDir = options.Compatibility.DataLogDir = members.PathOf($"{id}");
+        options.Compatibility.Import = true;
+        return options;
+    }
+
+    private static async Task<int> CreateOnceAsync(TestMembers members, QuorateOptions options)
+    {
+        await using var member = members.Start(options);
+        await members.UntilAsync(() => member.IsReady);
+        return SampleData.CreateZnode(member.ZooKeeper).Error;
+    }
+
+    private static void AssertRefused(TestMembers members, string reason, Action<QuorateOptions>? change = null)
+    {
+        var options = Importing(members);
+        change?.Invoke(options);
+        Assert.Contains(reason, Assert.Throws<QuorateConfigurationException>(() => members.Start(options)).Message, StringComparison.Ordinal);
+    }
+}
