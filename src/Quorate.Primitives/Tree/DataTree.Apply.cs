@@ -42,20 +42,20 @@ internal sealed partial class DataTree
 
     public bool ApplySessionEnd(in ApplyContext context, long session, IApplySink sink, int max)
     {
-        if (_ended == _endingCount) BeginSessionEnd(session);
+        if (_ended == _endingCount) BeginSessionEnd(NodeOwner.OfSession(session));
         for (; _ended < _endingCount && max > 0; _ended++, max--) Remove(context, _ending[_ended], ScratchPath(_ending[_ended]), sink);
         return _ended == _endingCount;
     }
 
-    private void BeginSessionEnd(long session)
+    private void BeginSessionEnd(long owner)
     {
-        int count = _owned.Count(session);
+        int count = _owned.Count(owner);
         (_endingCount, _ended) = (count, 0);
         if (_ending.Length < count) _ending = new int[Math.Max(count, _ending.Length * 2)];
         var nodes = _ending.AsSpan(0, count);
         bool sorted = true;
         int at = 0;
-        for (int node = _owned.First(session); node != 0; node = _owned.Next(node))
+        for (int node = _owned.First(owner); node != 0; node = _owned.Next(node))
         {
             sorted = sorted && (at == 0 || CompareAge(nodes[at - 1], node) < 0);
             nodes[at++] = node;

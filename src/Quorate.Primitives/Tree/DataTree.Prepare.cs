@@ -42,14 +42,14 @@ internal sealed partial class DataTree
 
     public bool PrepareSessionEnd(long sequence, long session, int max)
     {
-        int node = _preparedTo == 0 ? _owned.First(session) : _preparedTo;
+        int node = _preparedTo == 0 ? _owned.First(NodeOwner.OfSession(session)) : _preparedTo;
         for (; node != 0 && max > 0; node = _owned.Next(node), max--) EndOwned(ScratchPath(node), _rows[node].PathHash, session);
         _preparedTo = node;
         if (node != 0) return false;
-        for (int entry = _pending.FirstOwned(session); entry != 0; entry = _pending.NextOwned(entry))
+        for (int entry = _pending.FirstOwned(NodeOwner.OfSession(session)); entry != 0; entry = _pending.NextOwned(entry))
         {
             ref readonly var facts = ref _pending.Facts(entry);
-            if (!facts.Exists || facts.Owner != session) continue;
+            if (!facts.Exists || facts.Owner != NodeOwner.OfSession(session)) continue;
             _owner.Clear();
             _owner.Bytes(_pending.Path(entry));
             EndOwned(_owner.Written, _pending.Hash(entry), session);
@@ -181,8 +181,8 @@ internal sealed partial class DataTree
         else if (sub.Flags is 1 or 3)
         {
             // An ephemeral node without a session would never be deleted.
-            if (!NodeOwner.IsSession(session)) return TreeError.BadArguments;
-            owner = session;
+            owner = NodeOwner.OfSession(session);
+            if (!NodeOwner.IsSession(owner)) return TreeError.BadArguments;
         }
         return 0;
     }
@@ -312,7 +312,7 @@ internal sealed partial class DataTree
 
     private void EndOwned(ReadOnlySpan<byte> path, ulong hash, long session)
     {
-        if (TryLookUp(path, out _, out var node) && node.Owner == session) PrepareRemoval(path, hash, node);
+        if (TryLookUp(path, out _, out var node) && node.Owner == NodeOwner.OfSession(session)) PrepareRemoval(path, hash, node);
     }
 
     /// <summary>Records a pending deletion, and decrements the parent's child count.</summary>

@@ -21,7 +21,7 @@ internal sealed partial class DataTree
         ref var side = ref _sides[row.Side];
         return new TreeStat(
             row.Czxid, side.Mzxid, row.Ctime, side.Mtime, side.Version, unchecked(2 * side.Cversion - side.Children), side.Aversion,
-            NodeOwner.IsSession(side.Owner) ? side.Owner : 0, row.StoredLength, side.Children, side.Pzxid);
+            NodeOwner.SessionOf(side.Owner), row.StoredLength, side.Children, side.Pzxid);
     }
 
     /// <summary>Returns the data, which is empty if it is null.</summary>
@@ -99,7 +99,7 @@ internal sealed partial class DataTree
     }
 
     /// <summary>Returns the session's first ephemeral node, or 0 for none.</summary>
-    public int FirstEphemeral(long session) => _owned.First(session);
+    public int FirstEphemeral(long session) => _owned.First(NodeOwner.OfSession(session));
 
     public int NextEphemeral(int node) => _owned.Next(node);
 

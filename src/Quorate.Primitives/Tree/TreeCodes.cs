@@ -78,7 +78,15 @@ internal static class NodeOwner
 
     public static long OfTtl(long ttl) => TtlMark | ttl;
 
-    // The sessions of ZooKeeper's server 255 also begin with 0xff, but continue with a timestamp.
+    /// <summary>
+    /// Returns the owner of a session's nodes. This is its id, except for an imported session of ZooKeeper's server 255 whose id looks like
+    /// a TTL. That one moves to the range 0xffffff, which a server would reach only after 34 years of uptime.
+    /// </summary>
+    public static long OfSession(long session) => IsTtl(session) ? session | ~MaxTtl : session;
+
+    /// <summary>Returns the id of the session that is an owner, or 0 for other owners.</summary>
+    public static long SessionOf(long owner) => (owner | MaxTtl) == -1 ? OfTtl(Ttl(owner)) : IsSession(owner) ? owner : 0;
+
     public static bool IsTtl(long owner) => (owner & ~MaxTtl) == TtlMark;
 
     public static long Ttl(long owner) => owner & MaxTtl;

@@ -12,7 +12,7 @@ namespace Quorate.Cli.Tests.Import;
 [Trait("Tier", "Slow")]
 public sealed class ImportStartTests
 {
-    private const int NoNode = -101, NodeExists = -110, Sequential = 2;
+    private const int NoNode = -101, NodeExists = -110, Ephemeral = 1, Sequential = 2;
 
     [Fact]
     public async Task Sessions_continue_over_TLS_links_with_members_that_were_behind_or_empty()
@@ -37,6 +37,7 @@ public sealed class ImportStartTests
         {
             using var other = new ResumedSession(all[1].ZooKeeper, id);
             Assert.Equal(0, session.Send(OpCode.SetData, $"/locks/{id:x}", "", 3).Error);
+            Assert.Equal(0, other.Send(OpCode.Create, "/held", "", 1, 31, "world", "anyone", Ephemeral).Error);
             other.Send(OpCode.CloseSession);
             Assert.Equal(NoNode, session.Send(OpCode.Delete, $"/locks/{id:x}", -1).Error);
         }

@@ -3,7 +3,6 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Quorate.Migration.Import;
-using Quorate.ZooKeeper;
 
 namespace Quorate.Cli.Tests.Import;
 
@@ -21,9 +20,9 @@ internal sealed class ResumedSession : IDisposable
     }
 
     /// <summary>Sends a request, and returns the next reply or event.</summary>
-    public (long Zxid, int Error, string Body) Send(OpCode operation, params object[] fields)
+    public (long Zxid, int Error, string Body) Send(int operation, params object[] fields)
     {
-        var reply = Exchange([1, (int)operation, .. fields]).AsSpan(4);
+        var reply = Exchange([1, operation, .. fields]).AsSpan(4);
         return (BinaryPrimitives.ReadInt64BigEndian(reply), BinaryPrimitives.ReadInt32BigEndian(reply[8..]),
             Encoding.Latin1.GetString(reply[12..]));
     }

@@ -11,7 +11,10 @@ internal static class SampleServer
 
     /// <summary>Gets sessions of the servers 0, 1, 200 and 255.</summary>
     public static long[] Sessions { get; } =
-        [0x0000_0012_3456_0000, 0x0100_0000_0000_0001, unchecked((long)0xc8ff_ffff_ffff_ffff), unchecked((long)0xff00_0112_3456_0001)];
+    [
+        0x0000_0012_3456_0000, 0x0100_0000_0000_0001, unchecked((long)0xc8ff_ffff_ffff_ffff), unchecked((long)0xff00_0012_3456_0001),
+        unchecked((long)0xff00_0112_3456_0001),
+    ];
 
     public static PersistedStat Stat { get; } = new(0x1_0000_0001, 0x2_0000_0002, 1_700_000_000_000, 1_700_000_000_001, 3, 40, 5, 0, Zxid);
 

@@ -135,7 +135,7 @@ internal sealed class ImageImport
         var stat = node.Stat;
         long owner = node.Kind switch
         {
-            ZooKeeperNodeKind.Ephemeral => stat.EphemeralOwner,
+            ZooKeeperNodeKind.Ephemeral => NodeOwner.OfSession(stat.EphemeralOwner),
             ZooKeeperNodeKind.Container => NodeOwner.Container,
             ZooKeeperNodeKind.Ttl => NodeOwner.OfTtl(node.Ttl),
             _ => NodeOwner.None,

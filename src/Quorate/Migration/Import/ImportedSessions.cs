@@ -11,8 +11,8 @@ internal static class ImportedSessions
     public static SessionTable TableOf(IReadOnlyDictionary<long, int> timeouts) =>
         SessionTable.Import(timeouts.Select(static s => (s.Key, PasswordOf(s.Key), Math.Max(s.Value, 1))), CounterFor(timeouts.Keys));
 
-    /// <summary>Determines whether an id has another meaning, such as the owner of a container or TTL node.</summary>
-    public static bool IsReserved(long id) => !NodeOwner.IsSession(id) || id == SessionTable.HoldBackId;
+    /// <summary>Determines whether an id has another meaning, such as the owner of a container.</summary>
+    public static bool IsReserved(long id) => id is 0 or SessionTable.HoldBackId || NodeOwner.SessionOf(NodeOwner.OfSession(id)) != id;
 
     /// <summary>Computes ZooKeeper's password: the first 16 bytes of a java.util.Random that is seeded from the id.</summary>
     public static UInt128 PasswordOf(long id)
