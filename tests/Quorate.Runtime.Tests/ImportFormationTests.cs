@@ -132,7 +132,8 @@ public class ImportFormationTests
         AssertStops(stage.Start(3), 3, "moved past the import");
         stage[3].Files = new("tail", 5, 0x5_0000_0001, AcceptedEpoch: 6);
         stage.Start(3).AssertServes("newest");
-        stage.Street.Until(() => stage[1].Member.Sessions.Configuration.IsVoter(new ReplicaId(3), stage[3].Member.Store.Identity.Directory));
+        ulong directory = stage[3].Member.Store.Identity.Directory;
+        stage.Street.Until(() => stage[1].Member.Sessions.Configuration.IsVoter(new ReplicaId(3), directory));
     }
 
     [Fact]

@@ -42,7 +42,7 @@ internal sealed class ImportFormation(MemberOptions options, IDisk disk, MemberS
         }
     }
 
-    /// <summary>Determines whether this member may join a cluster. It fails if that would hide writes that ZooKeeper acknowledged.</summary>
+    /// <summary>Determines whether this member may join a cluster. It fails if that would hide ZooKeeper's writes.</summary>
     public bool MayJoin(BootstrapRecord formed)
     {
         if (options.Import is not { HasData: true } own) return true;

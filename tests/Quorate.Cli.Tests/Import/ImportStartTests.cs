@@ -42,7 +42,8 @@ public sealed class ImportStartTests
             Assert.Equal(NoNode, session.Send(OpCode.Delete, $"/locks/{id:x}", -1).Error);
         }
         // Only the child watch has missed a change.
-        Assert.EndsWith("/locks", session.Send(OpCode.SetWatches, SampleServer.Zxid, 1, "/app", 0, 1, "/locks").Body, StringComparison.Ordinal);
+        var missed = session.Send(OpCode.SetWatches, SampleServer.Zxid, 1, "/app", 0, 1, "/locks");
+        Assert.EndsWith("/locks", missed.Body, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -94,8 +95,8 @@ public sealed class ImportStartTests
         SampleServer.Write(members.PathOf("1"));
         SampleServer.Write(members.PathOf("old"));
         AssertRefused(members, "--import", static o => o.Compatibility.Import = false);
-        foreach (string data in new[] { "1", "1/version-2/" })
-            AssertRefused(members, "--import", o => (o.Compatibility.Import, o.Compatibility.DataDir, o.Data) = (false, "", members.PathOf(data)));
+        foreach (string data in new[] { "1", "1/version-2/" }.Select(members.PathOf))
+            AssertRefused(members, "--import", o => (o.Compatibility.Import, o.Compatibility.DataDir, o.Data) = (false, "", data));
         AssertRefused(members, "storage=memory", static o => o.Storage = "memory");
         AssertRefused(members, "protocol pbft", static o => o.Protocol = "pbft");
         AssertRefused(members, "did not import", o => o.Data = members.PathOf("old"));
@@ -107,7 +108,7 @@ public sealed class ImportStartTests
     public void Killed_processes_import_again_and_an_observer_joins()
     {
         using var directory = new TemporaryDirectory();
-        int port = PortClaims.Claim(9);
+        int port = PortClaims.Claim(9)!.Value;
         string Line(int id, string role) => $"server.{id}=127.0.0.1:{port + id}:{port + 3 + id}:{role};127.0.0.1:{port + 6 + id}";
         Command Serve(int id)
         {
@@ -159,6 +160,7 @@ public sealed class ImportStartTests
     {
         var options = Importing(members);
         change?.Invoke(options);
-        Assert.Contains(reason, Assert.Throws<QuorateConfigurationException>(() => members.Start(options)).Message, StringComparison.Ordinal);
+        var refusal = Assert.Throws<QuorateConfigurationException>(() => members.Start(options));
+        Assert.Contains(reason, refusal.Message, StringComparison.Ordinal);
     }
 }

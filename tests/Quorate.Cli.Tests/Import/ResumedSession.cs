@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Quorate.Migration.Import;
+using Quorate.ZooKeeper;
 
 namespace Quorate.Cli.Tests.Import;
 

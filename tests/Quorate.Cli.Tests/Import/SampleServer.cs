@@ -16,7 +16,7 @@ internal static class SampleServer
         unchecked((long)0xff00_0112_3456_0001),
     ];
 
-    public static PersistedStat Stat { get; } = new(0x1_0000_0001, 0x2_0000_0002, 1_700_000_000_000, 1_700_000_000_001, 3, 40, 5, 0, Zxid);
+    public static PersistedStat Stat { get; } = new(0x1_0000_0001, 0x2_0000_0002, 1_700_000_000_000, 1_700_000_000_001, 3, 40, 5, 0, 9);
 
     public static void Write(string dataDir, long zxid = Zxid, int dataBytes = 10, long[]? sessions = null)
     {

@@ -7,7 +7,7 @@ using Quorate.Storage;
 
 namespace Quorate.Migration.Import;
 
-/// <summary>Converts the files of a stopped ZooKeeper server at the start of an unformed member, and logs progress (import.md §2).</summary>
+/// <summary>Converts the files of a stopped ZooKeeper server for an unformed member, and logs progress (import.md §2).</summary>
 internal sealed class DirectoryImport(IDisk disk, QuorateOptions options, IEventLog eventLog, CancellationToken cancellation)
 {
     private const int ProgressMillis = 1000;
@@ -58,7 +58,8 @@ internal sealed class DirectoryImport(IDisk disk, QuorateOptions options, IEvent
         var held = disk.Lock(root);
         try
         {
-            var offer = IdentityFile.Inspect(disk, _data, level) is { } identity ? BootstrapRecord.Decode(identity.BootstrapState.Span) : null;
+            var identity = IdentityFile.Inspect(disk, _data, level);
+            var offer = identity is null ? null : BootstrapRecord.Decode(identity.BootstrapState.Span);
             ImportSeed.DeleteAll(disk, _data, except: offer?.Import);
             return held;
         }

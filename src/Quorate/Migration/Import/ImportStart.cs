@@ -21,7 +21,7 @@ internal sealed class ImportStart(IDisk disk, QuorateOptions options, IEventLog 
         : options.Compatibility.DataDir.Length == 0 ? "import: ZooKeeper's data directory is unknown. Add --zoo-cfg FILE"
         : Unsupported(options) is { } reason ? "import: ZooKeeper's data " + reason : null;
 
-    /// <summary>Completes a sentence about ZooKeeper's data if a member with these options cannot hold it; otherwise returns null.</summary>
+    /// <summary>Completes a sentence about ZooKeeper's data if these options rule out an import; otherwise returns null.</summary>
     public static string? Unsupported(QuorateOptions options) =>
         GroupProtocol.Find(options.Protocol, new AgreementOptions()) is not { Keyed: false } || options.IsRingAlone
             ? $"cannot be imported with the protocol {options.Protocol}. Use raft, zab, multi-paxos, or totem with totem=log"
