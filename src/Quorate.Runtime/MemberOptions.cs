@@ -31,6 +31,9 @@ internal sealed class MemberOptions
     /// <summary>Gets the address and network of the TLS client port, or <see langword="null"/> if there is none.</summary>
     public (string Address, INetwork Doors)? SecureClients { get; init; }
 
+    /// <summary>Gets the network that adds TLS to the port at <see cref="ClientAddress"/>, or <see langword="null"/> for none.</summary>
+    public INetwork? ClientPortTls { get; init; }
+
     /// <summary>Gets the network for encrypted peer links, or <see langword="null"/> to use the default network.</summary>
     public INetwork? Peers { get; init; }
 

@@ -25,6 +25,6 @@ public sealed class CertificateChainTests
         using var chain = new X509Chain { ChainPolicy = identity.Policy() };
         chain.ChainPolicy.ExtraStore.ImportFromPemFile(issuer.File);
         var errors = chain.Build(shown) ? SslPolicyErrors.None : SslPolicyErrors.RemoteCertificateChainErrors;
-        return TlsTrust.Validate(errors, shown, chain, "", identity.Authorities);
+        return TlsTrust.Validate(errors, shown, chain, "", identity);
     }
 }

@@ -11,7 +11,8 @@ namespace Quorate.Cli.Http;
 /// than probes may occupy only <see cref="MaxBusy"/> connections.
 /// </summary>
 /// <param name="warn">Writes a warning to the log.</param>
-internal sealed class HttpConnections(Action<string> warn)
+/// <param name="isProbe">Recognizes the probes of a port whose paths are not those of the operation table.</param>
+internal sealed class HttpConnections(Action<string> warn, Func<PathString, bool>? isProbe = null)
 {
     public const int Max = 512, MaxBusy = 480;
 
@@ -54,7 +55,7 @@ internal sealed class HttpConnections(Action<string> warn)
     public RequestDelegate Admit(RequestDelegate answer) => async context =>
     {
         var tracked = context.Features.Get<Tracked>()!;
-        if (IsProbe(context.Request.Path))
+        if ((isProbe ?? IsProbe)(context.Request.Path))
         {
             lock (_gate) MarkIdle(tracked);
             await answer(context).ConfigureAwait(false);

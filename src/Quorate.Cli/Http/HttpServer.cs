@@ -31,9 +31,10 @@ internal sealed class HttpServer(KestrelServer server, ServiceProvider services)
 
     /// <summary>Starts the server. Throws <see cref="IOException"/> if the address is in use.</summary>
     public static async Task<HttpServer> StartAsync(
-        HttpEndpoint place, RequestDelegate answer, Certificates? certificates = null, IEventLog? eventLog = null)
+        HttpEndpoint place, RequestDelegate answer, Certificates? certificates = null, IEventLog? eventLog = null,
+        Func<PathString, bool>? isProbe = null)
     {
-        var connections = new HttpConnections(warning => eventLog?.Log(LogEvent.HttpCrowded, 2, warning));
+        var connections = new HttpConnections(warning => eventLog?.Log(LogEvent.HttpCrowded, 2, warning), isProbe);
         var address = place.Address;
         var tls = place.Tls ? new HttpTls(certificates!) : null;
         void Configure(ListenOptions listen)

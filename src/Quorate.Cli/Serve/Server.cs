@@ -49,6 +49,7 @@ internal static class Server
         var stop = interrupt.Token;
         var http = options.Http is "" or "none" ? (HttpEndpoint?)null : HttpEndpoint.Parse(options.Http, out _);
         if (http is { } address && Listening.Refusal("http", address.Address) is { } refusal) throw new CommandException(refusal);
+        MonitoringPorts.Check(options);
         var certificates = http is { Tls: true } ? ReadCertificates(options) : null;
         using var reload = certificates is null ? null
             : new Timer(_ => certificates.CheckForChanges(), null, s_reloadInterval, s_reloadInterval);
@@ -64,6 +65,7 @@ internal static class Server
             : null;
         var interrupted = Task.Delay(Timeout.Infinite, stop);
         HttpServer? httpServer = null;
+        var monitoring = member is QuorateMember monitored ? new MonitoringPorts(monitored) : null;
         Exception? ended;
         try
         {
@@ -72,11 +74,10 @@ internal static class Server
             member.Start();
             OperatorKey.Prepare(options);
             httpServer = opening is null ? null : await opening;
+            if (monitoring is not null) await monitoring.StartAsync();
             await Task.WhenAny(member.Ready, member.Ended, interrupted);
-            string secure = member is QuorateMember { SecureClients: { Length: > 0 } bound } ? " tls=" + bound : "";
             if (member.Ready.IsCompleted && !stop.IsCancellationRequested)
-                log.Ready(string.Create(CultureInfo.InvariantCulture,
-                    $"ready: id={options.Id} zookeeper={member.ZooKeeper} http={httpServer?.Bound ?? "none"}{secure}"));
+                log.Ready(ReadyLine(options, member, httpServer) + monitoring?.Bound);
             await Task.WhenAny(member.Ended, interrupted);
         }
         catch (QuorateConfigurationException error)
@@ -94,9 +95,18 @@ internal static class Server
         finally
         {
             if (stop.IsCancellationRequested) lifecycle.Stopping(interrupt.Reason);
+            var closing = monitoring?.DisposeAsync().AsTask() ?? Task.CompletedTask;
             ended = await StopAsync(member, httpServer ?? await OpenedAsync(opening));
+            await closing;
         }
         return ended;
+    }
+
+    private static string ReadyLine(QuorateOptions options, IServed member, HttpServer? http)
+    {
+        string plain = PortSettings.PlainAddress(options) is null ? "none" : member.ZooKeeper;
+        string tls = member is QuorateMember { SecureClients: { Length: > 0 } bound } ? " tls=" + bound : "";
+        return string.Create(CultureInfo.InvariantCulture, $"ready: id={options.Id} zookeeper={plain} http={http?.Bound ?? "none"}{tls}");
     }
 
     /// <summary>Reads the HTTPS certificates. The member reads the same files, and logs any problem with renewed ones.</summary>

@@ -116,6 +116,7 @@ internal sealed class SessionMember(IFrontendFactory frontends) : IMemberKind
     {
         if (Options.Windows.Validate(Configuration.Members.Length) is { } tooMany) throw new StorageRefusal(tooMany);
         if (Options.ClientAddress is { } clients) ClientAddress = _member!.Network.Listen(clients, Partition.Frontend.Accept);
+        if (Options.ClientPortTls is { } shared) SecureClientAddress = shared.Listen(ClientAddress, AcceptSecure);
         if (Options.SecureClients is { } secure) SecureClientAddress = secure.Doors.Listen(secure.Address, AcceptSecure);
         return new PeerFact(life, ClientAddress, frontends.Features) { Secure = SecureClientAddress };
     }

@@ -5,7 +5,7 @@ using System.Runtime.InteropServices;
 namespace Quorate.Transport.Sockets;
 
 /// <summary>A socket in the epoll set, accessed through its raw descriptor. Only the event loop uses it.</summary>
-internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? descriptor) : SocketConnection(network), IDial
+internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? descriptor) : SocketConnection(network), IDial, IDetachable
 {
     private readonly EpollNetwork _network = network;
     private IPEndPoint[]? _candidates;
@@ -62,12 +62,25 @@ internal sealed unsafe class EpollConnection(EpollNetwork network, Descriptor? d
         Next();
     }
 
-    protected override int Receive(Span<byte> into)
+    public int Peek(Span<byte> into) => Receive(into, Libc.MSG_DONTWAIT | Libc.MSG_PEEK);
+
+    public Socket Detach()
+    {
+        _network.Unwatch(this);
+        var handle = new SafeSocketHandle(Descriptor!.Number, ownsHandle: true);
+        Descriptor.SetHandleAsInvalid();
+        Descriptor = null;
+        return new Socket(handle);
+    }
+
+    protected override int Receive(Span<byte> into) => Receive(into, Libc.MSG_DONTWAIT);
+
+    private int Receive(Span<byte> into, int flags)
     {
         while (true)
         {
             nint count;
-            fixed (byte* start = into) count = Libc.recv(Descriptor!.Number, start, into.Length, Libc.MSG_DONTWAIT);
+            fixed (byte* start = into) count = Libc.recv(Descriptor!.Number, start, into.Length, flags);
             if (count >= 0) return (int)count;
             if (Again(Marshal.GetLastPInvokeError())) return _error == Libc.EAGAIN ? WouldBlock : Failed;
         }

@@ -153,6 +153,7 @@ internal sealed unsafe class EpollNetwork : SocketNetwork
             Libc.SetOption(accepted, Libc.IPPROTO_TCP, Libc.TCP_NODELAY, 1);
             var connection = new EpollConnection(this, new Descriptor(accepted)) { Number = NextNumber(), RemoteAddress = Endpoints.Text(listener.Shape.Create(from)) };
             connection.Watched();
+            connection.BeginTls = listener.BeginTls;
             Accepted(connection, listener.Accept);
         }
     }

@@ -109,13 +109,14 @@ internal sealed class ManagedNetwork(IEventLog eventLog) : SocketNetwork(eventLo
             var connection = new ManagedConnection(this, socket) { Number = NextNumber(), RemoteAddress = Endpoints.Text(socket.RemoteEndPoint) };
             Remember(connection);
             Own(socket, connection);
+            connection.BeginTls = listener.BeginTls;
             Accepted(connection, listener.Accept);
         }
     }
 }
 
 /// <summary>A connection of a <see cref="ManagedNetwork"/>.</summary>
-internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) : SocketConnection(network), IDial
+internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) : SocketConnection(network), IDial, IDetachable
 {
     private readonly ManagedNetwork _network = network;
     private IPEndPoint[]? _candidates;
@@ -154,9 +155,21 @@ internal sealed class ManagedConnection(ManagedNetwork network, Socket? socket) 
         Next();
     }
 
-    protected override int Receive(Span<byte> into)
+    public int Peek(Span<byte> into) => Receive(into, SocketFlags.Peek);
+
+    public Socket Detach()
     {
-        int count = Socket!.Receive(into, SocketFlags.None, out var error);
+        var detached = Socket!;
+        _network.Disown(detached);
+        Socket = null;
+        return detached;
+    }
+
+    protected override int Receive(Span<byte> into) => Receive(into, SocketFlags.None);
+
+    private int Receive(Span<byte> into, SocketFlags flags)
+    {
+        int count = Socket!.Receive(into, flags, out var error);
         return error == SocketError.Success ? count : Outcome(error);
     }
 

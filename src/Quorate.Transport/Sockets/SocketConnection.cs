@@ -1,3 +1,6 @@
+using System.Net.Sockets;
+using Quorate.Wire.Tls;
+
 namespace Quorate.Transport.Sockets;
 
 /// <summary>
@@ -104,9 +107,27 @@ internal abstract class SocketConnection(SocketNetwork network) : Connection
         if (Closed || Closing || AgainAsked || !_reading || !_network.MayRead(this)) return;
         TurnParts.Enter(Urgent ? TurnPart.Members : TurnPart.Clients);
         _active = true;
+        if (BeginTls is { } begin && !IsPlaintext(begin, buffer)) return;
         for (int left = Urgent ? SocketNetwork.MemberReads : 1; left > 0 && ReadOnce(buffer); left--)
         {
         }
+    }
+
+    /// <summary>Gets or sets <see cref="SocketListener.BeginTls"/>, until the first byte has arrived.</summary>
+    public Action<Socket, string>? BeginTls { get; set; }
+
+    /// <summary>Looks at the first byte. For TLS it hands the socket over, and the owner sees a connection that closed unused.</summary>
+    private bool IsPlaintext(Action<Socket, string> beginTls, byte[] buffer)
+    {
+        var plain = (IDetachable)this;
+        int count = plain.Peek(buffer.AsSpan(0, 1));
+        if (count == WouldBlock) return false;
+        BeginTls = null;
+        if (count <= 0 || buffer[0] != TlsHandshake.HandshakeRecordType) return true;
+        beginTls(plain.Detach(), RemoteAddress);
+        Break("");
+        NotifyBroken();
+        return false;
     }
 
     /// <summary>Reads once. Returns true if more data may be available and the owner can accept it.</summary>

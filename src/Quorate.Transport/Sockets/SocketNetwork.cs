@@ -82,6 +82,8 @@ internal abstract class SocketNetwork(IEventLog eventLog, Wakeup wakeup) : INetw
         return Endpoints.Text(listener.Socket.LocalEndPoint);
     }
 
+    internal SocketListener? ListenerAt(string bound) => Listeners.Find(listener => Endpoints.Text(listener.Shape) == bound);
+
     /// <summary>Adds a listener to the poll set.</summary>
     private protected abstract void Register(SocketListener listener);
 
@@ -339,11 +341,24 @@ internal sealed class SocketListener(Socket socket, Func<Connection, IConnection
     /// <summary>The time at which accepting resumes, or Never if it is not paused.</summary>
     public long ResumeAt = Instant.Never;
 
-    // Used only with epoll.
+    /// <summary>Receives the socket and remote address of each connection that begins with TLS; null if the port has no TLS.</summary>
+    public Action<Socket, string>? BeginTls;
     public readonly IPEndPoint Shape = (IPEndPoint)socket.LocalEndPoint!;
+
+    // Used only with epoll.
     public readonly SocketAddress From = socket.LocalEndPoint!.Serialize();
     public int Slot;
     public int Number => (int)Socket.SafeHandle.DangerousGetHandle();
+}
+
+/// <summary>A plaintext connection that can give up its socket before anything was read from it.</summary>
+internal interface IDetachable
+{
+    /// <summary>Reads without consuming. Returns a byte count, 0 at the end of the stream, WouldBlock or Failed.</summary>
+    int Peek(Span<byte> into);
+
+    /// <summary>Removes the socket from the poll set, and passes its ownership to the caller.</summary>
+    Socket Detach();
 }
 
 /// <summary>A connection that can be dialed.</summary>

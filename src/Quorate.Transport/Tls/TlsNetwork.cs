@@ -14,11 +14,19 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
     : INetwork
 {
     /// <summary>The maximum number of concurrent handshakes. Each takes a few milliseconds of processor time.</summary>
-    private const int MaxPendingHandshakes = 256;
+    internal const int MaxPendingHandshakes = 256;
     private const int HandshakeTimeoutMillis = 5_000, PauseMillis = 100;
+
+    /// <summary>Gets whether listening at the bound address of a plaintext listener adds TLS to that port.</summary>
+    public bool SharesPorts { get; init; }
 
     public string Listen(string address, Func<Connection, IConnectionOwner?> accept)
     {
+        if (SharesPorts && network.ListenerAt(address) is { } plain)
+        {
+            Share(plain, accept);
+            return address;
+        }
         var socket = Endpoints.Listen(address);
         network.Tap?.Listening(accept);
         var side = network.Secure;
@@ -37,6 +45,26 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
     }
 
     public void FlushPeers() => network.FlushPeers();
+
+    /// <summary>
+    /// Takes over the connections of a plaintext listener that begin with a TLS record. Until its first byte arrives, a connection is an
+    /// ordinary one, so the owner's limits and timeout apply to it, and it occupies no place for a handshake.
+    /// </summary>
+    private void Share(SocketListener plain, Func<Connection, IConnectionOwner?> accept)
+    {
+        network.Tap?.Listening(accept);
+        var (side, places) = (network.Secure, new SemaphoreSlim(MaxPendingHandshakes));
+        plain.BeginTls = (socket, from) =>
+        {
+            if (places.Wait(0))
+            {
+                _ = Task.Run(() => HandshakeAsync(socket, accept, side, places));
+                return;
+            }
+            socket.Dispose();
+            notes.Log(from, $"{MaxPendingHandshakes} other handshakes are in progress");
+        };
+    }
 
     private async Task AcceptAllAsync(Socket listener, Func<Connection, IConnectionOwner?> accept, TlsPollSet side)
     {
@@ -68,12 +96,15 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
         string from = "";
         try
         {
-            from = Endpoints.Text(socket.RemoteEndPoint);
+            var remote = socket.RemoteEndPoint as IPEndPoint ?? throw new SocketException((int)SocketError.NotConnected);
+            from = Endpoints.Text(remote);
             // The socket inherits nonblocking mode from the listener, but NetworkStream needs a blocking one.
             (socket.Blocking, socket.NoDelay) = (true, true);
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(side.End);
             timeout.CancelAfter(HandshakeTimeoutMillis);
             var stream = await TlsHandshake.AcceptAsync(socket, certificates, asked, timeout.Token).ConfigureAwait(false);
+            if (certificates.Current.Rules is { ChecksClientName: true } rules)
+                await HostVerifier.VerifyAsync(stream, remote.Address, null, rules, timeout.Token).ConfigureAwait(false);
             string shown = (stream.RemoteCertificate as X509Certificate2)?.GetNameInfo(X509NameType.SimpleName, forIssuer: false) ?? "";
             string subject = stream.RemoteCertificate is X509Certificate2 remote ? SubjectName.Format(remote.SubjectName.RawData) : "";
             network.Post(() =>
@@ -90,8 +121,9 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
             if (!side.End.IsCancellationRequested)
                 notes.Log(from, refused.Message, refused.Message == TlsErrors.ClosedBeforeHandshake ? 0 : 2);
         }
-        catch (SocketException gone)
+        catch (Exception gone) when (gone is SocketException or IOException)
         {
+            socket.Dispose();
             notes.Log(from, gone.Message, 0);
         }
         finally
@@ -132,7 +164,11 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
         try
         {
             await socket.ConnectAsync(endPoint, timeout).ConfigureAwait(false);
-            return (await TlsHandshake.ConnectAsync(socket, host, certificates.Current, timeout).ConfigureAwait(false), "");
+            var stream = await TlsHandshake.ConnectAsync(socket, host, certificates.Current, timeout).ConfigureAwait(false);
+            string? name = IPAddress.TryParse(host, out _) ? null : host;
+            if (certificates.Current.Rules is { ServerName: ServerNameCheck.HostOrAddress } rules)
+                await HostVerifier.VerifyAsync(stream, endPoint.Address, name, rules, timeout).ConfigureAwait(false);
+            return (stream, "");
         }
         catch (TlsException refused)
         {

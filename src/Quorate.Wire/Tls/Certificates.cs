@@ -67,7 +67,8 @@ internal sealed class Certificates
         }
     }
 
-    private static string? Expired(TlsIdentity identity) => identity.Certificate is { } own && own.NotAfter < DateTime.Now
+    private static string? Expired(TlsIdentity identity) =>
+        identity.Certificate is { } own && own.NotAfter < DateTime.Now && !identity.IsPinned(own)
         ? string.Create(CultureInfo.InvariantCulture, $"this certificate expired on {own.NotAfter.ToUniversalTime():yyyy-MM-dd}") : null;
 
     /// <summary>Describes the files' state. It follows symbolic links, which orchestrators replace to rotate certificates.</summary>

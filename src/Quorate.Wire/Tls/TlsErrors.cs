@@ -74,7 +74,7 @@ internal static class TlsErrors
             : "the certificate of the peer's CA has expired";
     }
 
-    private static string Names(X509Certificate2 certificate)
+    public static string Names(X509Certificate2 certificate)
     {
         var names = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>()
             .SelectMany(static e => e.EnumerateDnsNames().Concat(e.EnumerateIPAddresses().Select(static a => a.ToString()))).ToArray();

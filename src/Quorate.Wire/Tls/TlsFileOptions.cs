@@ -11,9 +11,9 @@ internal sealed class TlsFileOptions : SslClientAuthenticationOptions
     public TlsFileOptions(Certificates certificates)
     {
         var first = certificates.Current;
-        (Certificates, ClientCertificateContext, CertificateChainPolicy) = (certificates, first.Context, first.Policy());
+        (Certificates, ClientCertificateContext, CertificateChainPolicy) = (certificates, first.ClientContext, first.Policy());
         RemoteCertificateValidationCallback = (stream, shown, chain, errors) =>
-            (LastRefusal = TlsTrust.Validate(errors, shown, chain, ((SslStream)stream).TargetHostName, first.Authorities)) is null;
+            (LastRefusal = TlsTrust.Validate(errors, shown, chain, ((SslStream)stream).TargetHostName, first)) is null;
     }
 
     public Certificates Certificates { get; }

@@ -1,14 +1,16 @@
 namespace Quorate.Wire.Tls;
 
 /// <summary>The files that hold a certificate, its key and the trusted CAs. Any path may be empty.</summary>
-/// <param name="Certificate">A PEM file with the certificate followed by its intermediates, or a PKCS12 file.</param>
+/// <param name="Certificate">A PEM file with the certificate followed by its intermediates, or a PKCS12 or JKS file.</param>
 /// <param name="Key">A PEM key file, or empty if the certificate file contains the key.</param>
-/// <param name="Password">The password of the key or of the PKCS12 file.</param>
-/// <param name="Authority">A PEM or PKCS12 file of trusted CA certificates, or empty to use the system's trust store.</param>
-/// <param name="AuthorityPassword">The password of a PKCS12 CA file.</param>
+/// <param name="Password">The password of the key or of the key store.</param>
+/// <param name="Authority">A PEM, PKCS12 or JKS file of trusted CA certificates, or empty to use the system's trust store.</param>
+/// <param name="AuthorityPassword">The password of a PKCS12 or JKS CA file.</param>
 internal sealed record TlsFiles(string Certificate, string Key = "", string Password = "", string Authority = "",
     string AuthorityPassword = "")
 {
+    public TlsRules Rules { get; init; } = new();
+
     /// <summary>Gets the paths that are not empty.</summary>
     public IEnumerable<string> Paths => new[] { Certificate, Key, Authority }.Where(static p => p.Length > 0);
 }

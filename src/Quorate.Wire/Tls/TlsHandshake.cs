@@ -18,8 +18,8 @@ internal enum ClientCertificatePolicy : byte
 /// <summary>Performs TLS handshakes. A failure is a <see cref="TlsException"/> that tells an operator what the peer did.</summary>
 internal static class TlsHandshake
 {
-    private const byte HandshakeRecordType = 0x16;
-    private const SslProtocols Versions = SslProtocols.Tls12 | SslProtocols.Tls13;
+    /// <summary>The first byte that a TLS client sends.</summary>
+    public const byte HandshakeRecordType = 0x16;
 
     /// <summary>Performs the server handshake. The socket is closed on failure.</summary>
     public static async Task<SslStream> AcceptAsync(Socket socket, Certificates certificates, ClientCertificatePolicy policy,
@@ -51,13 +51,14 @@ internal static class TlsHandshake
             var identity = certificates.Current;
             await stream.AuthenticateAsServerAsync(new SslServerAuthenticationOptions
             {
-                ServerCertificateContext = identity.Context, EnabledSslProtocols = Versions, CertificateChainPolicy = identity.Policy(),
+                ServerCertificateContext = identity.Context, CertificateChainPolicy = identity.Policy(),
+                EnabledSslProtocols = identity.Versions, CipherSuitesPolicy = identity.CipherSuites,
                 ClientCertificateRequired = policy != ClientCertificatePolicy.None,
                     CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
                 RemoteCertificateValidationCallback = (_, shown, chain, errors) =>
                 {
                     if (shown is null && policy != ClientCertificatePolicy.Need) return true;
-                    return (refused = TlsTrust.Validate(errors, shown, chain, "", identity.Authorities)) is null;
+                    return (refused = TlsTrust.Validate(errors, shown, chain, "", identity)) is null;
                 },
             }, timeout).ConfigureAwait(false);
             return stream;
@@ -85,12 +86,14 @@ internal static class TlsHandshake
         ConnectAsync(new NetworkStream(socket, ownsSocket: true), host, identity, timeout);
 
     private static Task<SslStream> ConnectAsync(Stream wire, string host, TlsIdentity identity, CancellationToken timeout) =>
-        ConnectAsync(wire, host,
-            new SslClientAuthenticationOptions { ClientCertificateContext = identity.Context, CertificateChainPolicy = identity.Policy() },
-            identity.Authorities, timeout);
+        ConnectAsync(wire, host, new SslClientAuthenticationOptions
+        {
+            ClientCertificateContext = identity.ClientContext, CertificateChainPolicy = identity.Policy(),
+            EnabledSslProtocols = identity.Versions, CipherSuitesPolicy = identity.CipherSuites,
+        }, identity, timeout);
 
     private static async Task<SslStream> ConnectAsync(Stream wire, string host, SslClientAuthenticationOptions options,
-        X509Certificate2Collection? authorities, CancellationToken timeout)
+        TlsIdentity? local, CancellationToken timeout)
     {
         var stream = new SslStream(wire);
         string? refused = null;
@@ -101,7 +104,8 @@ internal static class TlsHandshake
             await stream.AuthenticateAsClientAsync(new SslClientAuthenticationOptions
             {
                 TargetHost = named,
-                EnabledSslProtocols = options.EnabledSslProtocols == SslProtocols.None ? Versions : options.EnabledSslProtocols,
+                EnabledSslProtocols = options.EnabledSslProtocols == SslProtocols.None ? TlsRules.DefaultVersions
+                    : options.EnabledSslProtocols,
                 ClientCertificates = options.ClientCertificates, ClientCertificateContext = options.ClientCertificateContext,
                 LocalCertificateSelectionCallback = options.LocalCertificateSelectionCallback,
                 CertificateChainPolicy = options.CertificateChainPolicy,
@@ -110,7 +114,7 @@ internal static class TlsHandshake
                 RemoteCertificateValidationCallback = (sender, shown, chain, errors) =>
                 {
                     if (callback is not null && callback(sender, shown, chain, errors)) return true;
-                    refused = TlsTrust.Validate(errors, shown, chain, named, authorities)
+                    refused = TlsTrust.Validate(errors, shown, chain, named, local)
                         ?? (callback is null ? null : "the peer's certificate is refused by the validation callback");
                     return refused is null;
                 },

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Security.Authentication;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -7,13 +8,29 @@ namespace Quorate.Wire.Tls;
 /// <summary>The local certificate with its key, and the trusted CAs, as loaded from <see cref="TlsFiles"/>.</summary>
 internal sealed class TlsIdentity
 {
-    private const string ServerAuth = "1.3.6.1.5.5.7.3.1", ClientAuth = "1.3.6.1.5.5.7.3.2";
+    private const string ServerAuth = "1.3.6.1.5.5.7.3.1", ClientAuth = "1.3.6.1.5.5.7.3.2", Rsa = "1.2.840.113549.1.1.1";
 
-    private TlsIdentity(X509Certificate2? own, X509Certificate2Collection chain, X509Certificate2Collection? authorities)
+    private TlsIdentity(TlsFiles files)
     {
-        (Certificate, Authorities) = (own, authorities);
-        Context = own is null ? null : SslStreamCertificateContext.Create(own, chain, offline: true);
+        Rules = files.Rules;
+        (Versions, CipherSuites) = Rules.Resolve();
+        if (files.Certificate.Length > 0)
+        {
+            var all = ReadCertificates(files);
+            var (server, client) = (ChooseKey(all, ServerAuth), ChooseKey(all, ClientAuth));
+            if (server is null || client is null) throw new TlsException($"{files.Certificate} has no private key");
+            (Certificate, Context) = (server, ContextOf(server, all));
+            ClientContext = client == server ? Context : ContextOf(client, all);
+            IsForServersAndClients = Allows(server, ServerAuth) && Allows(client, ClientAuth);
+        }
+        if (files.Authority.Length > 0) Authorities = ReadAuthorities(files);
     }
+
+    public TlsRules Rules { get; }
+
+    public SslProtocols Versions { get; }
+
+    public CipherSuitesPolicy? CipherSuites { get; }
 
     /// <summary>Gets the local certificate, or null if none is configured.</summary>
     public X509Certificate2? Certificate { get; }
@@ -25,8 +42,13 @@ internal sealed class TlsIdentity
     public X509Certificate2Collection? Authorities { get; }
 
     /// <summary>Gets whether the local certificate's extended key usage, if any, allows both ends of a connection.</summary>
-    public bool IsForServersAndClients => Certificate?.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault() is not { } usage
-        || usage.EnhancedKeyUsages.Cast<Oid>().Count(static oid => oid.Value is ServerAuth or ClientAuth) == 2;
+    public bool IsForServersAndClients { get; } = true;
+
+    /// <summary>Gets the certificate to present when dialing. A key store may have a separate entry for that.</summary>
+    public SslStreamCertificateContext? ClientContext { get; }
+
+    /// <summary>Gets the CAs of a PKCS12 trust store that are not trusted, because they only complete the chain of a key.</summary>
+    public X509Certificate2Collection IgnoredAuthorities { get; } = [];
 
     /// <summary>Whether the authorities include both an intermediate and the authority that issued it.</summary>
     public bool TrustsRootOfIntermediate =>
@@ -42,14 +64,24 @@ internal sealed class TlsIdentity
         return policy;
     }
 
+    /// <summary>Determines whether the trust store lists this very certificate. Java then checks neither its dates nor its usage.</summary>
+    public bool IsPinned(X509Certificate? shown) => Rules.TrustsAsJava && Authorities is { } all && all.Any(c => AreSame(c, shown));
+
+    /// <summary>Removes the errors that <see cref="Rules"/> excuse, or leave to a later check.</summary>
+    public SslPolicyErrors ApplyRules(SslPolicyErrors errors, X509Certificate? shown)
+    {
+        if (IsPinned(shown)) errors &= ~SslPolicyErrors.RemoteCertificateChainErrors;
+        return Rules.ServerName == ServerNameCheck.Dialed ? errors : errors & ~SslPolicyErrors.RemoteCertificateNameMismatch;
+    }
+
+    public bool IsOwn(X509Certificate? shown) => Certificate is { } own && AreSame(own, shown);
+
     /// <summary>Loads the files, or throws <see cref="TlsException"/>.</summary>
     public static TlsIdentity Read(TlsFiles files)
     {
-        var chain = new X509Certificate2Collection();
         try
         {
-            var own = files.Certificate.Length == 0 ? null : ReadCertificate(files, chain);
-            return new TlsIdentity(own, chain, files.Authority.Length == 0 ? null : ReadAuthorities(files));
+            return new TlsIdentity(files);
         }
         catch (Exception error) when (error is IOException or UnauthorizedAccessException or CryptographicException)
         {
@@ -58,15 +90,39 @@ internal sealed class TlsIdentity
         }
     }
 
-    private static X509Certificate2 ReadCertificate(TlsFiles files, X509Certificate2Collection chain)
+    /// <summary>Compares all bytes. The framework's equality compares only the issuer and the serial number.</summary>
+    private static bool AreSame(X509Certificate2 known, X509Certificate? shown) =>
+        shown is X509Certificate2 other && known.RawDataMemory.Span.SequenceEqual(other.RawDataMemory.Span);
+
+    private static bool Allows(X509Certificate2 certificate, string use) =>
+        certificate.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault() is not { } usage
+        || usage.EnhancedKeyUsages.Cast<Oid>().Any(oid => oid.Value == use);
+
+    /// <summary>Chooses the most suitable key entry. A store may also hold expired keys, and the key of the CA.</summary>
+    private X509Certificate2? ChooseKey(X509Certificate2Collection all, string use) => all.Where(static c => c.HasPrivateKey)
+        .OrderByDescending(c => Allows(c, use))
+        .ThenByDescending(static c => c.NotBefore <= DateTime.Now && DateTime.Now <= c.NotAfter)
+        .ThenBy(static c => c.Extensions.OfType<X509BasicConstraintsExtension>().Any(static e => e.CertificateAuthority))
+        .ThenByDescending(c => Rules.CipherSuites.Contains(c.GetKeyAlgorithm() == Rsa ? "_RSA_" : "_ECDSA_", StringComparison.Ordinal))
+        .FirstOrDefault();
+
+    private static SslStreamCertificateContext ContextOf(X509Certificate2 own, X509Certificate2Collection all)
+    {
+        var others = new X509Certificate2Collection(all.Where(c => c != own).ToArray());
+        // Windows cannot present a certificate whose key is not in a store.
+        if (OperatingSystem.IsWindows()) own = X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null);
+        return SslStreamCertificateContext.Create(own, others, offline: true);
+    }
+
+    private static X509Certificate2Collection ReadCertificates(TlsFiles files)
     {
         byte[] bytes = Bytes(files.Certificate);
         try
         {
-            var own = IsPem(bytes) ? ReadPem(files, chain) : ReadPkcs12(files, bytes, chain);
-            // Windows cannot present a certificate whose key is not in a store.
-            return OperatingSystem.IsWindows()
-                ? X509CertificateLoader.LoadPkcs12(own.Export(X509ContentType.Pkcs12), null) : own;
+            if (!IsPem(bytes)) return KeyStores.ReadKeys(files.Certificate, bytes, files.Password);
+            var chain = new X509Certificate2Collection();
+            chain.Insert(0, ReadPem(files, chain));
+            return chain;
         }
         catch (Exception error) when (error is CryptographicException or ArgumentException)
         {
@@ -87,37 +143,26 @@ internal sealed class TlsIdentity
             : X509Certificate2.CreateFromPemFile(files.Certificate, key);
     }
 
-    private static X509Certificate2 ReadPkcs12(TlsFiles files, byte[] bytes, X509Certificate2Collection chain)
-    {
-        var all = X509CertificateLoader.LoadPkcs12Collection(bytes, files.Password);
-        var own = all.FirstOrDefault(static c => c.HasPrivateKey) ?? throw new TlsException($"{files.Certificate} has no private key");
-        chain.AddRange(all.Where(c => c != own).ToArray());
-        return own;
-    }
-
-    private static X509Certificate2Collection ReadAuthorities(TlsFiles files)
+    private X509Certificate2Collection ReadAuthorities(TlsFiles files)
     {
         byte[] bytes = Bytes(files.Authority);
         var found = new X509Certificate2Collection();
         try
         {
             if (IsPem(bytes)) found.ImportFromPemFile(files.Authority);
-            else if (IsJks(bytes)) throw new TlsException($"{files.Authority}: {JksUnsupported}");
-            else found = X509CertificateLoader.LoadPkcs12Collection(bytes, files.AuthorityPassword);
+            else found = KeyStores.ReadTrusted(files, bytes, IgnoredAuthorities);
         }
         catch (CryptographicException error)
         {
-            throw new TlsException($"{files.Authority}: cannot read CA certificates from this file: {error.Message}", error);
+            string advice = IsPem(bytes) || files.AuthorityPassword.Length > 0 ? "" : " If it is a PKCS12 file, specify its password.";
+            throw new TlsException($"{files.Authority}: cannot read CA certificates from this file: {error.Message}{advice}", error);
         }
         return found.Count > 0 ? found : throw new TlsException($"{files.Authority} contains no CA certificate");
     }
 
-    private const string JksUnsupported = "Java keystores (JKS) are not supported; convert the file with: "
-        + "keytool -importkeystore -srckeystore OLD -destkeystore NEW -deststoretype PKCS12";
-
     private static string DescribeFailure(TlsFiles files, byte[] bytes, Exception error)
     {
-        if (IsJks(bytes)) return JksUnsupported;
+        if (JavaKeyStore.Matches(bytes)) return "a key in this Java key store cannot be used: " + error.Message;
         if (error is CryptographicException && !IsPem(bytes))
             return files.Password.Length == 0 ? "the file is not in PEM format; if it is a PKCS12 file, specify its password"
                 : "the file is not in PKCS12 format, or the password is wrong";
@@ -129,8 +174,6 @@ internal sealed class TlsIdentity
     }
 
     private static bool IsPem(ReadOnlySpan<byte> bytes) => bytes.IndexOf("-----BEGIN"u8) >= 0;
-
-    private static bool IsJks(ReadOnlySpan<byte> bytes) => bytes.StartsWith((ReadOnlySpan<byte>)[0xfe, 0xed, 0xfe, 0xed]);
 
     private static string Text(string path) => System.Text.Encoding.Latin1.GetString(Bytes(path));
 

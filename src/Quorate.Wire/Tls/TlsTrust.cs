@@ -14,11 +14,12 @@ internal static class TlsTrust
 
     /// <summary>
     /// Returns why the certificate is refused, or null if it is trusted. The host is the dialed name or address, and empty at the accepting
-    /// end. The authorities are null if the framework's trust applies.
+    /// end. The local identity is null if the framework's trust applies.
     /// </summary>
-    public static string? Validate(
-        SslPolicyErrors errors, X509Certificate? shown, X509Chain? chain, string host, X509Certificate2Collection? authorities)
+    public static string? Validate(SslPolicyErrors errors, X509Certificate? shown, X509Chain? chain, string host, TlsIdentity? local)
     {
+        if (local is { Rules.TrustsItself: true } && local.IsOwn(shown)) return null;
+        var authorities = local?.Authorities;
         // The framework trusts only self-signed authorities. Above a listed intermediate the root may be missing, or not listed.
         var faults = X509ChainStatusFlags.NoError;
         foreach (var status in chain?.ChainStatus ?? []) faults |= status.Status;
@@ -31,7 +32,7 @@ internal static class TlsTrust
         }
         if (shown is X509Certificate2 certificate && OmitsAddress(certificate, host))
             errors |= SslPolicyErrors.RemoteCertificateNameMismatch;
-        return TlsErrors.DescribeRejection(errors, shown, faults, host);
+        return TlsErrors.DescribeRejection(local?.ApplyRules(errors, shown) ?? errors, shown, faults, host);
     }
 
     /// <summary>Returns whether the chain passes through a listed authority, and is not broken below it.</summary>

@@ -7,6 +7,8 @@ namespace Quorate.Wire.Tls;
 /// <summary>Stands in for the class of this name that .NET 9 introduced.</summary>
 internal static class X509CertificateLoader
 {
+    public static X509Certificate2 LoadCertificate(ReadOnlySpan<byte> data) => new(data);
+
     public static X509Certificate2 LoadPkcs12(byte[] data, string? password) => new(data, password);
 
     public static X509Certificate2Collection LoadPkcs12Collection(byte[] data, string? password)

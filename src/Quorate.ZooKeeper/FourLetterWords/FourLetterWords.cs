@@ -115,8 +115,8 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
 
     private string Mode => metrics?.Mode ?? (sessions.Alone ? "standalone" : sessions.Leading ? "leader" : "follower");
     private string ClientAddress => metrics is { ClientAddress.Length: > 0 } told ? told.ClientAddress : frontend.Options.ClientAddress;
-    private long SnapshotBytes => metrics?.SnapshotBytes ?? 0;
-    private long JournalBytes => metrics?.JournalBytes ?? 0;
+    public long SnapshotBytes => metrics?.SnapshotBytes ?? 0;
+    public long JournalBytes => metrics?.JournalBytes ?? 0;
     private int NodeCount => frontend.Tree.NodeCount + 1; // ZooKeeper counts the root twice
 
     private string Version() => string.Create(s_invariant, $"Zookeeper version: {frontend.Options.VersionText}\n");
@@ -133,8 +133,16 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
 
     private string Monitor()
     {
-        var text = new StringBuilder();
-        void Line(string key, object value) => text.Append(s_invariant, $"zk_{key}\t{value}\n");
+        var values = MonitorValues();
+        metrics?.AddProcess(values);
+        return string.Concat(values.Select(static line => $"zk_{line.Key}\t{line.Value}\n"));
+    }
+
+    /// <summary>Returns the values of <c>mntr</c>, except those of the process. All but the version and the states are numbers.</summary>
+    public List<KeyValuePair<string, string>> MonitorValues()
+    {
+        var values = new List<KeyValuePair<string, string>>();
+        void Line(string key, object value) => values.Add(new(key, Convert.ToString(value, s_invariant)!));
         var latency = frontend.Latency;
         Line("version", frontend.Options.VersionText);
         Line("server_state", Mode);
@@ -154,19 +162,17 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
         Line("global_sessions", sessions.SessionCount);
         Line("local_sessions", 0);
         Line("connection_rejected", frontend.Shares.Rejected);
-        if (metrics is null) return text.ToString();
+        if (metrics is null) return values;
         Line("uptime", metrics.UptimeMillis);
         Line("term", metrics.Term);
-        var more = new List<KeyValuePair<string, string>>();
-        metrics.AddTo(more);
-        foreach (var (key, value) in more) Line(key, value);
-        return text.ToString();
+        metrics.AddTo(values);
+        return values;
     }
 
     private string Configuration()
     {
         var o = frontend.Options;
-        string port = ClientAddress[(ClientAddress.LastIndexOf(':') + 1)..];
+        string port = ClientAddress.Split(':') is [_, .., var last] ? last : "-1";
         var text = new StringBuilder();
         text.Append(s_invariant, $"clientPort={port}\nsecureClientPort={o.SecurePort}\n");
         text.Append(s_invariant, $"dataDir={o.DataDirectory}\ndataDirSize={SnapshotBytes}\n");

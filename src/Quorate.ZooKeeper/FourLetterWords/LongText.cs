@@ -59,7 +59,7 @@ internal sealed class ConnectionsText(ZooKeeperFrontend frontend, bool whole, st
             if (frontend.Slots[_slot] is not { } client) continue;
             _line.Clear();
             client.Describe(_line, whole);
-            Text(into, _line.ToString());
+            Text(into, _line.Append(")\n").ToString());
             return true;
         }
         Text(into, "\n" + behind?.Server());

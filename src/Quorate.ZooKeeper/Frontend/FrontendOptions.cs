@@ -66,6 +66,9 @@ internal interface IMemberMetrics
     /// <summary>Adds keys, without the <c>zk_</c> prefix, and values for <c>mntr</c>.</summary>
     void AddTo(List<KeyValuePair<string, string>> lines);
 
+    /// <summary>Adds the process's values for <c>mntr</c>. The flight recorder captures them, so only clients may cause a call.</summary>
+    void AddProcess(List<KeyValuePair<string, string>> lines);
+
     /// <summary>Adds the ensemble settings that <c>conf</c> reports in addition to the members.</summary>
     void AddConfiguration(List<KeyValuePair<string, string>> lines);
 }

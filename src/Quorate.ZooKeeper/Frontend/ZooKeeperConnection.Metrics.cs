@@ -30,8 +30,9 @@ internal sealed partial class ZooKeeperConnection
             text.Append(c, $",lzxid=0x{_lastZxid:x}");
             text.Append(c, $",lresp={_lastAnswer},llat={_latency.LastMillis},minlat={_latency.MinMillis},avglat={_latency.AverageMillis:0},maxlat={_latency.MaxMillis}");
         }
-        text.Append(")\n");
     }
+
+    internal ConnectionSummary Summary => new(Remote, IsSecure, _connection.Reading, _queue?.Count ?? 0, _received, _sent);
 
     /// <summary>Counts a request. Once the session is attached, even a queued request keeps it alive (sessions.md §6.1).</summary>
     private void Count(int op, int xid)

@@ -14,6 +14,11 @@ internal sealed class MemberBackup(QuorateMember member)
     /// <summary>Writes a backup file. It prefers TLS, because the plain ports of a secured cluster accept only local clients.</summary>
     public async Task<QuorateBackupResult> WriteAsync(string path, CancellationToken cancellationToken)
     {
+        if (member.ZooKeeper.Length == 0)
+        {
+            string[] own = [MemberClient.ToConnectAddress(member.SecureClients)];
+            return await WriteAsync(path, own, MemberRunner.Of(member).Tls!.AsClient(), cancellationToken).ConfigureAwait(false);
+        }
         var log = MemberRunner.Of(member).EventLog;
         string secure = await member.QueryAsync(static m => m.Sessions.Configuration.Members is { Length: > 1 } all
             ? ClientEndpoints.Of(m, all, secure: true) : "", cancellationToken).ConfigureAwait(false);

@@ -22,7 +22,7 @@ public sealed partial class QuorateOptions
     /// </returns>
     public string? Check() =>
         CheckAddresses() ?? CheckTls() ?? CheckProtocol() ?? CheckLabels() ?? CheckGroups() ?? CheckClients() ?? CheckSizes() ?? CheckLog()
-        ?? CheckBackups() ?? Hosting.AuthenticationSettings.Check(this);
+        ?? CheckBackups() ?? PortSettings.Check(this) ?? Hosting.AuthenticationSettings.Check(this);
 
     private string? CheckAddresses()
     {
@@ -32,7 +32,8 @@ public sealed partial class QuorateOptions
             return string.Create(CultureInfo.InvariantCulture,
                 $"members: id {Id} is not in the list {Members}; set 'id' to this member's ID in that list");
         if (Peer.Length > 0 && Address.Parse(Peer, out reason) is null) return InvalidAddress("peer", Peer, "HOST:PORT", reason);
-        if (Address.Parse(ZooKeeper, out reason) is null) return InvalidAddress("zookeeper", ZooKeeper, "HOST:PORT", reason);
+        if (ZooKeeper != "none" && Address.Parse(ZooKeeper, out reason) is null)
+            return InvalidAddress("zookeeper", ZooKeeper, "HOST:PORT", reason);
         bool isSecure = Http.StartsWith("https://", StringComparison.OrdinalIgnoreCase);
         if (Http is not ("" or "none")
             && (isSecure ? HttpEndpoint.Parse(Http, out reason)?.Address : Address.Parse(Http, out reason)) is null)

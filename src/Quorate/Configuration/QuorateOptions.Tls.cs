@@ -17,7 +17,7 @@ public sealed partial class QuorateOptions
     /// </remarks>
     public string SecureClientPort { get; set; } = "";
 
-    /// <summary>Gets or sets the path of this member's certificate file, in PEM or PKCS#12 format.</summary>
+    /// <summary>Gets or sets the path of this member's certificate file, in PEM, PKCS#12 or JKS format.</summary>
     /// <remarks>In a PEM file, put any intermediate certificates after the member's certificate.</remarks>
     public string TlsCertificate { get; set; } = "";
 
@@ -26,15 +26,15 @@ public sealed partial class QuorateOptions
     /// </summary>
     public string TlsKey { get; set; } = "";
 
-    /// <summary>Gets or sets the password of the private key or PKCS#12 file.</summary>
+    /// <summary>Gets or sets the password of the private key or key store.</summary>
     public string TlsPassword { get; set; } = "";
 
     /// <summary>
-    /// Gets or sets the path of the trusted CA certificates (PEM or PKCS#12). If the path is empty, the system trust store is used.
+    /// Gets or sets the path of the trusted CA certificates (PEM, PKCS#12 or JKS). If the path is empty, the system trust store is used.
     /// </summary>
     public string TlsAuthority { get; set; } = "";
 
-    /// <summary>Gets or sets the password of the <see cref="TlsAuthority"/> file, if it is in PKCS#12 format.</summary>
+    /// <summary>Gets or sets the password of the <see cref="TlsAuthority"/> file, if it is in PKCS#12 or JKS format.</summary>
     public string TlsAuthorityPassword { get; set; } = "";
 
     /// <summary>
@@ -58,8 +58,7 @@ public sealed partial class QuorateOptions
     public string TlsMembers { get; set; } = "false";
 
     /// <summary>The TLS files for connections between members, or null if those are not encrypted.</summary>
-    internal TlsFiles? PeerTlsFiles => !SecuresMembers || TlsFiles is not { } files ? null
-        : SettingValues.Flag(TlsMembers, out _) is null ? files : files with { Authority = TlsMembers };
+    internal TlsFiles? PeerTlsFiles => SecuresMembers ? PortSettings.PeerFiles(this) : null;
 
     private bool SecuresMembers => TlsMembers.Length > 0 && (SettingValues.Flag(TlsMembers, out bool isOn) is not null || isOn);
 
@@ -80,7 +79,8 @@ public sealed partial class QuorateOptions
 
     /// <summary>The TLS files, or null if no certificate is configured.</summary>
     internal TlsFiles? TlsFiles => TlsCertificate.Length == 0 ? null
-        : new TlsFiles(TlsCertificate, TlsKey, TlsPassword, TlsAuthority, TlsAuthorityPassword);
+        : new TlsFiles(TlsCertificate, TlsKey, TlsPassword, TlsAuthority, TlsAuthorityPassword)
+            { Rules = PortSettings.ClientRules(Compatibility) };
 
     internal ClientCertificatePolicy ClientCertificateMode =>
         (TlsClients.Length > 0 ? TlsClients : TlsAuthority.Length > 0 ? "need" : "none") switch
@@ -95,7 +95,7 @@ public sealed partial class QuorateOptions
     {
         if (SecureClientPort.Length == 0 || TlsCertificate.Length == 0) return null;
         bool isPort = ushort.TryParse(SecureClientPort, NumberStyles.None, CultureInfo.InvariantCulture, out ushort port);
-        return isPort ? new Address(Address.Parse(ZooKeeper, out _)!.Value.Host, port) : Address.Parse(SecureClientPort, out _);
+        return isPort ? new Address(Address.Parse(ZooKeeper, out _)?.Host ?? "127.0.0.1", port) : Address.Parse(SecureClientPort, out _);
     }
 
     private string? CheckTls()
@@ -113,7 +113,7 @@ public sealed partial class QuorateOptions
                 : $"auditLog: not supported with {kind}: remove the setting";
         }
         bool membersToo = SecuresMembers;
-        if (membersToo && TlsCertificate.Length == 0) return "tlsMembers: each member needs a certificate: set tlsCertificate";
+        if (membersToo && PeerTlsFiles is null) return "tlsMembers: each member needs a certificate: set tlsCertificate";
         if (membersToo && PeerTlsFiles is { Authority: "" })
             return "tlsMembers: specify the CA of the members' certificates: set tlsAuthority, or set tlsMembers to the CA file";
         if (membersToo && Keys.Length > 0)

@@ -33,6 +33,7 @@ public sealed partial class QuorateOptions
 
     /// <summary>
     /// Gets or sets the HOST:PORT for ZooKeeper and .NET clients. Port 0 picks a free port. The default is <c>127.0.0.1:2181</c>.
+    /// With <c>none</c>, clients can connect only to <see cref="SecureClientPort"/>.
     /// </summary>
     public string ZooKeeper { get; set; } = "127.0.0.1:2181";
 

@@ -5,6 +5,7 @@ internal static class SecuritySettings
 {
     /// <summary>Returns whether an empty value from a file or the environment must not replace an earlier value.</summary>
     public static bool Has(Setting setting) => EffectOfEmpty(setting) is not null
+        || setting.Name is "tlsProtocols" or "tlsCipherSuites" || setting.Name.StartsWith("tlsMembers", StringComparison.Ordinal)
         || setting.Name is "tlsKey" or "tlsPassword" or "tlsAuthorityPassword" or "httpChanges" or "keys" or "4lw.commands.whitelist";
 
     /// <summary>Returns which protection is off while the setting is empty, or null if none is.</summary>
@@ -26,7 +27,7 @@ internal static class SecuritySettings
     public static IEnumerable<string> TlsWarnings(QuorateOptions options)
     {
         bool hasCertificate = options.TlsCertificate.Length > 0;
-        bool hasSecurePort = options.HasClientPort && options.SecureAddress() is not null;
+        bool hasSecurePort = options.HasClientPort && PortSettings.WidestTlsAddress(options) is not null;
         bool hasHttps = options.Http.StartsWith("https://", StringComparison.OrdinalIgnoreCase);
         bool securesMembers = options.PeerTlsFiles is not null;
         if (options.SecureClientPort.Length > 0 && !hasSecurePort)

@@ -30,6 +30,12 @@ internal sealed record MemberMetrics : LoopMetrics
     public IReadOnlyList<MemberLag> Lags { get; init; } = [];
     public long AppliedBytes { get; init; }
     public long Elections { get; init; }
+
+    /// <summary>Gets how often this member has found a new leader, and how long it had none.</summary>
+    public (long Count, long Micros) ElectionTime { get; init; }
+
+    /// <summary>Gets how often, and for how long, the default group has written or received a snapshot.</summary>
+    public (long Count, long Micros) SnapshotTime { get; init; }
     public int Sessions { get; init; }
     public int Connections { get; init; }
     public int Watches { get; init; }

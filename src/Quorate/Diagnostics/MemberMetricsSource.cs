@@ -13,6 +13,8 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
     private const long RefreshMicros = 1_000_000;
     private readonly HashSet<SnapshotCounts> _snapshotCounts = [];
     private MemberMetrics _last = MemberMetrics.Empty;
+    private readonly PhaseTimer _electionTime = new(), _snapshotTime = new();
+    private (ulong Term, ReplicaId Leader) _leadership;
     private Kernel.Role _role;
     private long _elections, _repaired, _nextProtocolValues, _nextGroups;
     private int _damaged;
@@ -25,6 +27,11 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
         _role = status.Role;
         if (status.Marked < _damaged) _repaired += _damaged - status.Marked;
         _damaged = status.Marked;
+        // A member can learn of a new leader without having missed the old one.
+        if (_leadership != (status.Term, status.Leader)) _electionTime.Observe(isActive: true);
+        _leadership = (status.Term, status.Leader);
+        _electionTime.Observe(status.Leader.IsNone);
+        _snapshotTime.Observe(member.Host is { SnapshotUnderWay: true });
     }
 
     public LoopMetrics Collect(Instant now)
@@ -39,6 +46,7 @@ internal sealed class MemberMetricsSource(Member member, MemberFrontends fronten
             AcceptsClients = member.Serving && sessions.AcceptsSessions,
             Damaged = status.Marked, DamagedHighest = status.MarkedHighest, Repaired = _repaired,
             Role = (int)status.Role, Term = status.Term, Leader = status.Leader.Value, Elections = _elections,
+            ElectionTime = _electionTime.Total, SnapshotTime = _snapshotTime.Total,
             Commit = status.Commit, Applied = sessions.AppliedIndex, AppliedBytes = member.Host?.AppliedBytes ?? 0,
             Sessions = sessions.SessionCount, WindowBytes = sessions.WindowBytes,
             GossipReceivedBytes = gossip?.ReceivedBytes ?? 0, GossipQueuedBytes = gossip?.QueuedBytes ?? 0,

@@ -126,14 +126,14 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
             Add("commit_index", member.Status.Commit);
             Add("applied_index", member.Sessions.AppliedIndex);
             // Covers the whole replicated state, so members at the same applied index have the same digest.
-            lines.Add(new("state_digest", StateSnapshots.DigestOf(member.Sessions).ToString("x16", s_invariant)));
+            Add("state_digest", unchecked((long)StateSnapshots.DigestOf(member.Sessions)));
             Add("stale_sessions_expired", member.Sessions.ExpiredCount);
-            if (process.Open is >= 0 and var open) Add("open_file_descriptor_count", open);
-            if (process.Limit is >= 0 and var limit) Add("max_file_descriptor_count", limit);
             if (sessions.Alone) return;
             Add("quorum_size", member.Sessions.Configuration.VoterCount);
             if (Mode == "leader") AddLeaders(Add);
         }
+
+        public void AddProcess(List<KeyValuePair<string, string>> lines) => process.AddTo(lines);
 
         public void AddConfiguration(List<KeyValuePair<string, string>> lines)
         {

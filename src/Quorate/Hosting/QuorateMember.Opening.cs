@@ -151,7 +151,7 @@ public sealed partial class QuorateMember : IRunnable
         FourLetterWords = Options.FourLetterWords, Digest = AuthenticationSettings.DigestFunction(Options.Compatibility, _recording),
         MaxRequestBytes = Options.JuteMaxBuffer, SecurePort = Options.SecureAddress()?.Port ?? -1, ClientAddress = Options.ZooKeeper,
         DataDirectory = Path.GetFullPath(Options.Data), Memory = Memory, AllowReconfig = Options.Compatibility.AllowReconfig,
-        SecureAddress = Options.SecureAddress()?.ToString() ?? "",
+        SecureAddress = PortSettings.WidestTlsAddress(Options)?.ToString() ?? "",
     };
 
     private void OpenFrontends(FrontendOptions frontend)
@@ -187,7 +187,8 @@ public sealed partial class QuorateMember : IRunnable
         {
             Self = self, Members = [.. members.Select(static m => (new ReplicaId(m.Id), m.Address))],
                 PeerAddress = _runner.PeerListenAddress(members),
-            Peers = peers, ClientAddress = Options.ZooKeeper, HttpAddress = Http, FormWithQuorum = Options.FormWithQuorum,
+            Peers = peers, ClientAddress = PortSettings.PlainAddress(Options), HttpAddress = Http, FormWithQuorum = Options.FormWithQuorum,
+            ClientPortTls = Options.Compatibility.TlsOnClientPort ? secure : null,
             SecureClients = Options.SecureAddress() is { } at && secure is not null ? (at.ToString(), secure) : null,
             Group = _keyedIdentity?.Group, Signatures = _signatures, Links = _links, Agreement = agreement, Memory = frontend.Memory,
             Groups = Options.WantedGroups(), Labels = Options.ParsedLabels(), Release = QuorateVersion.Text,

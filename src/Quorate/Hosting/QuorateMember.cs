@@ -82,7 +82,7 @@ public sealed partial class QuorateMember : IServed
 
     internal LifecycleLog Lifecycle => _runner.Lifecycle;
 
-    /// <summary>Gets the bound HOST:PORT of the client port, or an empty string before the member has started.</summary>
+    /// <summary>Gets the bound HOST:PORT of the client port, or an empty string before the start or without that port.</summary>
     public string ZooKeeper => _runner.Member?.ClientAddress ?? "";
 
     /// <summary>Gets the bound HOST:PORT of the TLS client port, or an empty string if there is none.</summary>
@@ -92,6 +92,9 @@ public sealed partial class QuorateMember : IServed
     internal string? InternalPassword => _memberLogin?.Password;
 
     internal MemberMetrics Metrics => _runner.Metrics as MemberMetrics ?? MemberMetrics.Empty;
+
+    /// <summary>Gets the frontends of a started member. Only the event loop may use them.</summary>
+    internal MemberFrontends Frontends => _frontends!;
 
     internal DiskUsage DiskUsage => _meter?.Usage ?? DiskUsage.Unknown;
 
@@ -118,7 +121,7 @@ public sealed partial class QuorateMember : IServed
             $"totem: '{Options.Totem}' has no znode tree: use {nameof(RingGroup)} or `quorate serve`");
         _keyedIdentity = OpenKeyedIdentity();
         var members = Members;
-        MemberRunner.EnsureCanListen("zookeeper", Options.ZooKeeper);
+        if (PortSettings.PlainAddress(Options) is { } plain) MemberRunner.EnsureCanListen("zookeeper", plain);
         string? peer = _runner.PeerListenAddress(members);
         if (Options.SecureAddress() is { } secure) MemberRunner.EnsureCanListen("secureClientPort", secure.ToString());
         try
@@ -349,7 +352,7 @@ public sealed partial class QuorateMember : IServed
             Damaged = status.Marked, DamagedHighest = status.MarkedHighest,
             Cluster = identity.ClusterId.ToString("x16", CultureInfo.InvariantCulture),
             Directory = identity.Directory.ToString("x16", CultureInfo.InvariantCulture), Run = identity.Starts,
-            ZooKeeper = member.ClientAddress, Peer = member.PeerAddress, UptimeSeconds = _runner.UptimeSeconds,
+            ZooKeeper = ZooKeeper.Length > 0 ? ZooKeeper : SecureClients, Peer = member.PeerAddress, UptimeSeconds = _runner.UptimeSeconds,
             Version = QuorateVersion.Text, Time = MemberViews.TimeOf(_clock.Now.WallMillis), Members = MemberViews.Of(member, Http),
             Groups = GroupViews.Of(member, health), WaitingFor = member.Health.Readiness.WaitingFor,
             ClusterMayFail = health.MayFail, SafeToStop = health.IsSafeToStop, WhyNotSafeToStop = health.UnsafeToStopReason,

@@ -17,14 +17,15 @@ internal sealed record CertificateExpiry(string Use, DateTimeOffset From, DateTi
     public bool IsDue(DateTimeOffset now) => Until - now < TimeSpan.FromDays(14) && Until - now < (Until - From).Duration() / 5;
 
     /// <summary>
-    /// Lists the first certificate of the member's chain to expire, and the last of each CA file, which may still contain a retired CA.
+    /// Lists the first certificate of the member's chains to expire, and the last of each CA file, which may still contain a retired CA.
     /// </summary>
-    /// <param name="peers">The identity for links between members, if it has its own CA file.</param>
-    public static IEnumerable<CertificateExpiry> Of(TlsIdentity identity, TlsIdentity? peers)
+    /// <param name="peers">The identity for links between members, if it has its own files.</param>
+    public static IEnumerable<CertificateExpiry> Of(TlsIdentity? identity, TlsIdentity? peers)
     {
-        if (identity.Context is { } chain)
-            yield return Of("member", chain.IntermediateCertificates.Append(chain.TargetCertificate).MinBy(static c => c.NotAfter)!);
-        if (identity.Authorities?.MaxBy(static c => c.NotAfter) is { } authority) yield return Of("authority", authority);
+        var own = new[] { identity?.Context, peers?.Context, peers?.ClientContext }
+            .SelectMany(static chain => chain?.IntermediateCertificates.Append(chain.TargetCertificate) ?? []);
+        if (own.MinBy(static c => c.NotAfter) is { } first) yield return Of("member", first);
+        if (identity?.Authorities?.MaxBy(static c => c.NotAfter) is { } authority) yield return Of("authority", authority);
         if (peers?.Authorities?.MaxBy(static c => c.NotAfter) is { } ofMembers) yield return Of("member_authority", ofMembers);
     }
 

@@ -8,26 +8,25 @@ internal sealed class MemberTls
 {
     private readonly QuorateOptions _options;
     private readonly IEventLog _eventLog;
-    private readonly Certificates _certificates;
-    private readonly Certificates? _peerCertificates;
+    private readonly Certificates? _certificates, _peerCertificates;
 
     private MemberTls(QuorateOptions options, IEventLog eventLog)
     {
         (_options, _eventLog) = (options, eventLog);
-        _certificates = new Certificates(options.TlsFiles!, Log);
+        if (options.TlsFiles is { } forClients) _certificates = Load(forClients, Log);
         if (options.PeerTlsFiles is not { } files) return;
-        // Both ports use the same certificate, so only problems with the members' CA are reported again.
-        _peerCertificates = files == options.TlsFiles ? _certificates : new Certificates(files, (level, text) =>
+        // If both ports use the same certificate, only problems with the members' CA are reported again.
+        _peerCertificates = files == options.TlsFiles ? _certificates! : Load(files, (level, text) =>
         {
-            if (text.Contains(files.Authority, StringComparison.Ordinal)) Log(level, text);
+            if (files.Certificate != options.TlsCertificate || text.Contains(files.Authority, StringComparison.Ordinal)) Log(level, text);
         });
         var identity = _peerCertificates.Current;
-        if (!identity.IsForServersAndClients)
+        if (!identity.IsForServersAndClients && PeerMode != ClientCertificatePolicy.None && !identity.IsPinned(identity.Certificate))
         {
             Log(2, $"tlsMembers: other members will refuse {files.Certificate}: members connect in both directions, so the "
                 + "certificate's extended key usage needs both serverAuth and clientAuth");
         }
-        if (_peerCertificates != _certificates && identity.TrustsRootOfIntermediate)
+        if (files.Authority != options.TlsAuthority && identity.TrustsRootOfIntermediate)
         {
             Log(2, $"tlsMembers: {files.Authority} lists an intermediate authority and its root, so every certificate below that root "
                 + "is accepted as a member: remove the root from the file");
@@ -38,7 +37,7 @@ internal sealed class MemberTls
     public static MemberTls? Open(QuorateOptions options, IEventLog eventLog)
     {
         foreach (string warning in SecuritySettings.TlsWarnings(options)) eventLog.Log(LogEvent.Setting, 2, warning);
-        if (options.TlsFiles is null) return null;
+        if (options.TlsFiles is null && options.PeerTlsFiles is null) return null;
         try
         {
             return new MemberTls(options, eventLog);
@@ -51,21 +50,53 @@ internal sealed class MemberTls
 
     /// <summary>Gets the validity of the certificates that are in use now.</summary>
     public IReadOnlyList<CertificateExpiry> Expiries =>
-        [.. CertificateExpiry.Of(_certificates.Current, _peerCertificates == _certificates ? null : _peerCertificates?.Current)];
+        [.. CertificateExpiry.Of(_certificates?.Current, _peerCertificates == _certificates ? null : _peerCertificates?.Current)];
 
     /// <summary>Reloads changed files. Called periodically, off the event loop.</summary>
     public void ReloadIfChanged()
     {
-        _certificates.CheckForChanges();
+        _certificates?.CheckForChanges();
         if (_peerCertificates != _certificates) _peerCertificates?.CheckForChanges();
     }
 
-    public TlsNetwork ForClients(SocketNetwork network) =>
-        new(network, _certificates, _options.ClientCertificateMode, new HandshakeFailureLog(_eventLog, areMembers: false));
+    /// <summary>Returns null if only the links between members have a certificate.</summary>
+    public TlsNetwork? ForClients(SocketNetwork network) => _certificates is null ? null
+        : new(network, _certificates, _options.ClientCertificateMode, new HandshakeFailureLog(_eventLog, areMembers: false))
+        {
+            SharesPorts = _options.Compatibility.TlsOnClientPort,
+        };
+
+    /// <summary>Returns the options with which this member connects to its own TLS client port and those of other members.</summary>
+    public TlsFileOptions AsClient()
+    {
+        var files = _options.TlsFiles!;
+        try
+        {
+            // The listener's copy of the certificates logs their problems.
+            return new TlsFileOptions(new Certificates(files with { Rules = files.Rules with { TrustsItself = true } }, (_, _) => { }));
+        }
+        catch (TlsException unusable)
+        {
+            throw new QuorateConfigurationException("TLS: " + unusable.Message, unusable);
+        }
+    }
 
     /// <summary>Returns null if connections between members are not encrypted.</summary>
     public TlsNetwork? ForMembers(SocketNetwork network) => _peerCertificates is null ? null
-        : new TlsNetwork(network, _peerCertificates, ClientCertificatePolicy.Need, new HandshakeFailureLog(_eventLog, areMembers: true));
+        : new TlsNetwork(network, _peerCertificates, PeerMode, new HandshakeFailureLog(_eventLog, areMembers: true));
+
+    private ClientCertificatePolicy PeerMode => PortSettings.PeerCertificateMode(_options.Compatibility);
+
+    private static Certificates Load(TlsFiles files, Action<int, string> log)
+    {
+        var certificates = new Certificates(files, log);
+        foreach (var ignored in certificates.Current.IgnoredAuthorities)
+        {
+            log(2, $"{files.Authority}: {ignored.Subject} is not trusted, because it only completes the chain of a key in this file. "
+                + "To trust it, use a trust store without keys");
+        }
+        return certificates;
+    }
 
     private void Log(int level, string text) => _eventLog.Log(LogEvent.Certificate, level, text);
 }

@@ -12,7 +12,9 @@ internal static class OpenPorts
         var open = new List<string>();
         if (hasClientPort && IsExposed(options.ZooKeeper) && !AuthenticationSettings.RequiresProof(options.Compatibility))
             open.Add($"the client port ({options.ZooKeeper}) lets any client read and write");
-        if (peer is not null && IsExposed(peer) && options.Keys.Length == 0 && options.PeerTlsFiles is null)
+        bool checksPeers = options.PeerTlsFiles is not null
+            && PortSettings.PeerCertificateMode(options.Compatibility) == Wire.Tls.ClientCertificatePolicy.Need;
+        if (peer is not null && IsExposed(peer) && options.Keys.Length == 0 && !checksPeers)
             open.Add($"the peer port ({peer}) accepts any caller as a member");
         if (options.Http is not ("" or "none") && AuthenticationSettings.IsHttpOpen(options)
             && HttpEndpoint.Parse(options.Http, out _) is { IsLoopback: false } http)

@@ -143,8 +143,9 @@ public sealed partial class ReleaseUpgradeTests
         Assert.Contains("written by a newer version (format 10", member.Child.ErrText, StringComparison.Ordinal);
     }
 
-    private static string StateOf(Member member) =>
-        member.Word("mntr").Split('\n').Single(line => line.Contains("state_digest", StringComparison.Ordinal));
+    /// <summary>Returns the state digest, which a2f511f prints in hexadecimal.</summary>
+    private static long StateOf(Member member) => Convert.ToInt64(
+        member.Word("mntr").Split("zk_state_digest\t")[1].Split('\n')[0], ((QuorateMember)member).Program == s_oldCommand ? 16 : 10);
 
     private string RunOldClient(Ensemble members, string verb, params string[] groups) =>
         Run([Path.Combine(Mode.Release, "stored", "Stored"), verb, members.Servers, .. groups]);

@@ -20,11 +20,15 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
         lock (_gate)
         {
             if (_client is not null) return _client;
-            if (member.ZooKeeper.Length == 0 || member.Ended.IsCompleted)
+            bool hasPlainPort = member.ZooKeeper.Length > 0;
+            string address = hasPlainPort ? member.ZooKeeper : member.SecureClients;
+            if (address.Length == 0 || member.Ended.IsCompleted)
                 throw new QuorateUnavailableException("this member is not running");
-            string name = "HTTP of " + member.ZooKeeper;
-            var options = new QuorateClientOptions { ConnectionString = ToConnectAddress(member.ZooKeeper), ClientName = name,
-                IsHidden = true };
+            var options = new QuorateClientOptions
+            {
+                ConnectionString = ToConnectAddress(address), ClientName = "HTTP of " + address, IsHidden = true,
+                Tls = hasPlainPort ? null : MemberRunner.Of(member).Tls!.AsClient(),
+            };
             if (member.InternalPassword is { } password) (options.User, options.Password) = (UsersFile.Member, password);
             _client = new ConnectedClient(ConnectionString.Apply(options));
             member.Ended.ContinueWith(_ => DisposeAsync().AsTask(), CancellationToken.None, TaskContinuationOptions.None,

@@ -1,0 +1,64 @@
+using System.Net;
+using System.Net.Security;
+using System.Net.Sockets;
+using System.Security.Cryptography;
+using System.Security.Cryptography.X509Certificates;
+using Quorate.Wire.Tls;
+
+namespace Quorate.Transport.Sockets;
+
+/// <summary>
+/// Checks that a trusted certificate belongs to the remote machine, by ZooKeeper's rules. It runs after the handshake and before any data
+/// is exchanged, because a validation callback cannot await a DNS lookup.
+/// </summary>
+internal static class HostVerifier
+{
+    private const string CommonName = "2.5.4.3";
+
+    /// <summary>Closes the stream and throws <see cref="TlsException"/> if the remote certificate is for another machine.</summary>
+    /// <param name="host">The name that was dialed, or null if only the address is known.</param>
+    public static async Task VerifyAsync(SslStream stream, IPAddress address, string? host, TlsRules rules, CancellationToken timeout)
+    {
+        if (stream.RemoteCertificate is not X509Certificate2 certificate) return; // the handshake has decided that none is needed
+        string number = new IPAddress((address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).GetAddressBytes()).ToString();
+        string reason;
+        try
+        {
+            if (Names(certificate, number)) return;
+            if (host is null && rules.UsesReverseDns)
+            {
+                // The owner of an address chooses its reverse name, so the name counts only if it resolves back to the address.
+                var entry = await Dns.GetHostEntryAsync(number, timeout).WaitAsync(timeout).ConfigureAwait(false);
+                if (entry.AddressList.Contains(IPAddress.Parse(number))) host = entry.HostName;
+            }
+            if (host is not null && Names(certificate, host)) return;
+            reason = "it names " + TlsErrors.Names(certificate);
+        }
+        catch (Exception failed) when (failed is SocketException or OperationCanceledException or CryptographicException)
+        {
+            reason = failed is CryptographicException ? "its names are malformed" : "that address has no name in DNS";
+        }
+        await stream.DisposeAsync().ConfigureAwait(false);
+        throw new TlsException($"the peer's certificate is not for {number}{(host is null ? "" : " or " + host)}: {reason}. "
+            + "Add the name to the certificate, or change the host name verification (docs/security.md)");
+    }
+
+    /// <summary>Determines whether a certificate names a host. The common name counts only without alternative names.</summary>
+    public static bool Names(X509Certificate2 certificate, string host)
+    {
+        var alternatives = certificate.Extensions.OfType<X509SubjectAlternativeNameExtension>().FirstOrDefault();
+        string[] names = [.. alternatives?.EnumerateDnsNames() ?? []];
+        IPAddress[] addresses = [.. alternatives?.EnumerateIPAddresses() ?? []];
+        if (names.Length + addresses.Length > 0)
+            return IPAddress.TryParse(host, out var address) ? addresses.Contains(address) : names.Any(name => Matches(name, host));
+        return certificate.SubjectName.EnumerateRelativeDistinguishedNames()
+            .FirstOrDefault(static part => !part.HasMultipleElements && part.GetSingleElementType().Value == CommonName)
+            ?.GetSingleElementValue() is { } common && Matches(common, host);
+    }
+
+    /// <summary>Compares names. One asterisk stands for a label or a part of one.</summary>
+    private static bool Matches(string pattern, string host) => pattern.Split('*', 2) is [var prefix, var suffix]
+        ? host.Length >= prefix.Length + suffix.Length && host.StartsWith(prefix, StringComparison.OrdinalIgnoreCase)
+            && host.EndsWith(suffix, StringComparison.OrdinalIgnoreCase) && !host.AsSpan(prefix.Length..^suffix.Length).Contains('.')
+        : host.Equals(pattern, StringComparison.OrdinalIgnoreCase);
+}
