@@ -47,8 +47,8 @@ public sealed class CertificatesTests : IDisposable
             Refusal(new TlsFiles(both)));
         string java = Path.Join(_authority.Directory, "java.jks");
         File.WriteAllBytes(java, [0xfe, 0xed, 0xfe, 0xed, 0, 0, 0, 2]);
-        Assert.Contains("keytool -importkeystore", Refusal(new TlsFiles(java, Password: "x")), StringComparison.Ordinal);
-        Assert.Contains("keytool -importkeystore", Refusal(new TlsFiles("", Authority: java)), StringComparison.Ordinal);
+        Assert.Contains("damaged or incomplete", Refusal(new TlsFiles(java, Password: "x")), StringComparison.Ordinal);
+        Assert.Contains("damaged or incomplete", Refusal(new TlsFiles("", Authority: java)), StringComparison.Ordinal);
         Assert.NotNull(TlsIdentity.Read(new TlsFiles(both, Password: "right")).Certificate);
     }
 

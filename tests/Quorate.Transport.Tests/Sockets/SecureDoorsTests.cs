@@ -68,6 +68,33 @@ public sealed class SecureDoorsTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Stage.Kinds), MemberType = typeof(Stage))]
+    public void A_shared_port_serves_both_kinds_and_limits_only_real_handshakes(string kind)
+    {
+        using var stage = new Stage(kind);
+        stage.Strand.Start();
+        var tls = new TlsNetwork(stage.Network, new Certificates(new(_authority.Give("server"), Authority: _authority.File), (_, _) => { }),
+            ClientCertificatePolicy.Need, new HandshakeFailureLog(stage.Notes, areMembers: false)) { SharesPorts = true };
+        string address = stage.Listen(_ => Owner.Echo());
+        stage.Ask(() => tls.Listen(address, connection => connection.Certificate == "client" ? Owner.Echo() : null));
+        var silent = Enumerable.Range(0, TlsNetwork.MaxPendingHandshakes + 1).Select(_ => Stage.Client(address)).ToList();
+        using var secure = Connect(address, _authority.File, _authority.Give("client"));
+        Assert.True(Echoes(secure, [1, 2, 3]));
+
+        foreach (var socket in silent) socket.Send([TlsHandshake.HandshakeRecordType]);
+        Stage.Until(() => stage.Ask(() => stage.Network.Count) == 1, "all sockets are handed over");
+        Assert.Contains(stage.Notes.Texts, text => text.EndsWith("256 other handshakes are in progress", StringComparison.Ordinal));
+        using var plain = Stage.Client(address);
+        foreach (byte next in new byte[] { 0, TlsHandshake.HandshakeRecordType })
+        {
+            plain.Send([next]);
+            Assert.Equal([next], Stage.ReadAll(plain, 1));
+        }
+        Assert.True(Echoes(secure, [4]));
+        silent.ForEach(socket => socket.Dispose());
+    }
+
+    [Theory]
+    [MemberData(nameof(Stage.Kinds), MemberType = typeof(Stage))]
     public async Task Bytes_pass_both_ways_however_many(string kind)
     {
         using var stage = new Stage(kind);
