@@ -51,7 +51,7 @@ internal sealed class ServerReports(QuorateMember member) : IDisposable
         var (words, leader) = (frontend.FourLetters, running.Sessions.Configuration.Find(running.Status.Leader));
         return new ServerReport(words.MonitorValues(), running.Sessions.LastZxid, words.SnapshotBytes, words.JournalBytes)
         {
-            LeaderId = leader?.Id.Value ?? -1, LeaderHost = Address.Parse(leader?.Address ?? "", out _)?.Host ?? "",
+            LeaderId = leader is null ? -1 : ServerLine.Of(leader).Id, LeaderHost = Address.Parse(leader?.Address ?? "", out _)?.Host ?? "",
             Connections = withConnections ? [.. frontend.Slots.OfType<ZooKeeperConnection>().Select(static c => c.Summary)] : [],
         };
     }
