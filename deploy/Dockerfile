@@ -10,10 +10,13 @@ RUN deploy/build-release "linux-$(echo "$TARGETARCH" | sed s/amd64/x64/)" \
 FROM mcr.microsoft.com/dotnet/runtime-deps:10.0
 COPY --from=build /source/app /opt/quorate
 # 1654 is the base image's unprivileged user. A new named volume inherits the owner of this directory.
-RUN ln -s /opt/quorate/quorate /usr/local/bin/quorate && install -d -o 1654 -g 1654 -m 700 /var/lib/quorate
+RUN ln -s /opt/quorate/quorate /usr/local/bin/quorate && install -d -o 1654 -g 1654 -m 711 /var/lib/quorate
+# The directories of ZooKeeper's official image, which are used only with its ZOO_* variables or its /conf/zoo.cfg.
+RUN install -d -o 1654 -g 1654 -m 700 /data /datalog
 USER 1654:1654
 WORKDIR /var/lib/quorate
-VOLUME /var/lib/quorate
+VOLUME /var/lib/quorate /data /datalog
+ENV QUORATE_IN_CONTAINER=true
 ENV QUORATE_DATA=/var/lib/quorate/data
 ENV QUORATE_ZOOKEEPER=0.0.0.0:2181
 ENV QUORATE_HTTP=0.0.0.0:8080

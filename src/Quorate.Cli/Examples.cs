@@ -93,8 +93,12 @@ internal static class Examples
             "quorate serve",
             "quorate serve --id 1 --members 1=127.0.0.1:7101,2=127.0.0.1:7102,3=127.0.0.1:7103 --data d1 --zookeeper 127.0.0.1:2181 --http 127.0.0.1:8081",
             "QUORATE_TICKTIME=500 quorate serve --set maxClientCnxns=60 --config quorate.json",
+            "quorate serve --zoo-cfg /etc/zookeeper/conf/zoo.cfg --import",
         ],
-        "settings" => ["quorate settings", "quorate settings session", "quorate settings --config quorate.json"],
+        "settings" =>
+        [
+            "quorate settings", "quorate settings session", "quorate settings --config quorate.json", "quorate settings --zoo-cfg zoo.cfg",
+        ],
         "dev" => ["quorate dev --nodes 3"],
         "status" => ["quorate status", "quorate status --http 127.0.0.1:8081 --json"],
         "members" => ["quorate members", "quorate members add 4 127.0.0.1:7104", "quorate members promote 4", "quorate members remove 2"],

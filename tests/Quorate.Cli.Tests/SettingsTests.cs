@@ -277,12 +277,12 @@ public class SettingsTests
     public void Settings_of_ZooKeeper_that_mean_nothing_here_are_accepted_with_one_line()
     {
         var options =
-            Read(sets: ["initLimit=10", "syncLimit=5", "autopurge.purgeInterval=1", "admin.serverPort=8081", "zookeeper.snapCount=100000",
+            Read(sets: ["initLimit=10", "syncLimit=5", "autopurge.purgeInterval=1", "admin.idleTimeout=800", "zookeeper.snapCount=100000",
             "tickTime=3000"]);
         Assert.Equal(3000, options.TickTime);
         var notice = Assert.Single(options.Notices);
         Assert.Equal((1,
-            "initLimit, syncLimit, autopurge.purgeInterval, admin.serverPort, zookeeper.snapCount: "
+            "initLimit, syncLimit, autopurge.purgeInterval, admin.idleTimeout, zookeeper.snapCount: "
                 + "these ZooKeeper settings have no effect in Quorate"),
             (notice.Level, notice.Text));
         Assert.All(Read(sets: ["secureClientPort=2281", "ssl.keyStore.location=/k", "authProvider.1=x",

@@ -1,5 +1,6 @@
 using System.Collections;
 using System.CommandLine;
+using Quorate.Cli.ZooCfg;
 using Quorate.Commands;
 
 namespace Quorate.Cli.Serve;
@@ -25,9 +26,8 @@ internal static class ServeCommand
             var setting = Settings.Find(key)!;
             flags.Add((key, Flag.Optional<string?>(FlagOf(key), setting.Value, HelpOf(setting))));
         }
-        var config = Flag.Optional<string?>("--config", "FILE", "JSON settings file");
-        var set = Flag.Repeated("--set", "KEY=VALUE",
-            "Set any setting listed by `quorate settings`; if a key is repeated, the last value wins");
+        var import = Flag.Switch("--import",
+            "Form the cluster from the data and sessions of the stopped ZooKeeper server that --zoo-cfg describes; safe to leave on");
         var labels = Settings.Find("labels")!;
         var label = Flag.Repeated("--label", "KEY=VALUE", HelpOf(labels), "--labels");
         var parent = new Option<bool>("--until-input-ends")
@@ -35,7 +35,8 @@ internal static class ServeCommand
             Description = "Stop when standard input is closed; for members that run as child processes", Hidden = true,
         };
         foreach (var (_, option) in flags) command.Options.Add(option);
-        foreach (var option in new Option[] { label, config, set, parent }) command.Options.Add(option);
+        foreach (var option in new Option[] { label, import, parent }) command.Options.Add(option);
+        var sources = new ZooCfgOptions(command);
         command.SetAction(parsed =>
         {
             var given =
@@ -43,7 +44,8 @@ internal static class ServeCommand
                 f.Option.Name));
             if (parsed.GetValue(label) is { Length: > 0 } said)
                 given = given.Append(new GivenSetting(labels.Name, string.Join(',', said), label.Name));
-            var settings = ServeSettings.Read(parsed.GetValue(config), Environment(), parsed.GetValue(set) ?? [], given);
+            if (parsed.GetValue(import)) given = given.Append(new GivenSetting("import", "true", import.Name));
+            var settings = sources.Load(parsed, given).Valid();
             return Server.Run(settings, parsed.GetValue(parent));
         });
         return command;

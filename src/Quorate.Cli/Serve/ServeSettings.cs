@@ -1,11 +1,12 @@
 using Quorate.Backups;
+using Quorate.Cli.ZooCfg;
 using Quorate.Commands;
 
 namespace Quorate.Cli.Serve;
 
 /// <summary>
-/// Reads the <see cref="Settings"/> of <c>serve</c>. In increasing precedence, the sources are the defaults, the JSON file, the
-/// environment, --set and flags.
+/// Reads the <see cref="Settings"/> of <c>serve</c>. In increasing precedence, the sources are the defaults, zoo.cfg, the JSON
+/// file, the environment, --set and flags.
 /// </summary>
 internal static class ServeSettings
 {
@@ -14,24 +15,34 @@ internal static class ServeSettings
 
     /// <summary>Reads and validates the settings. Throws <see cref="CommandException"/> if they are invalid.</summary>
     public static QuorateOptions Read(string? configFile, IEnumerable<KeyValuePair<string, string>> environment, IEnumerable<string> sets,
-        IEnumerable<GivenSetting> flags)
+        IEnumerable<GivenSetting> flags, string? zooCfg = null) => Load(configFile, environment, sets, flags, zooCfg).Valid();
+
+    /// <summary>Reads the settings and collects their problems. Throws <see cref="CommandException"/> if a source is unreadable.</summary>
+    public static LoadedSettings Load(string? configFile, IEnumerable<KeyValuePair<string, string>> environment, IEnumerable<string> sets,
+        IEnumerable<GivenSetting> flags, string? zooCfg)
     {
+        if (zooCfg is "") throw new CommandException("--zoo-cfg: the value is empty; specify ZooKeeper's configuration file");
         var options = Defaults;
-        var variables = environment.ToArray();
-        configFile ??= variables.FirstOrDefault(v => v.Key == EnvironmentSettings.ConfigFile).Value;
+        var variables = environment.ToDictionary();
+        var image = new ImageVariables(variables);
+        configFile ??= variables.GetValueOrDefault(EnvironmentSettings.ConfigFile);
+        zooCfg ??= variables.TryGetValue(EnvironmentSettings.ZooCfg, out string? named) ? SettingValues.Unquote(named) : null;
         try
         {
-            var reader = new SettingsReader(options);
-            if (configFile is "") reader.Add($"--config or {EnvironmentSettings.ConfigFile} is empty, so no settings file is read");
-            else if (configFile is not null)
-            {
-                var (inside, outside) = JsonSettings.Read(ReadFile(configFile), configFile);
-                reader.Apply(inside);
-                reader.Ignore(outside);
-            }
-            reader.Apply(EnvironmentSettings.Of(variables), isOurs: false);
-            foreach (string set in sets) reader.Apply([Parse(set)]);
-            reader.Apply(flags);
+            var layers = new Layers(configFile, configFile is null or "" ? null : ReadFile(configFile), [.. sets], [.. flags]);
+            var chosen = variables.Where(variable => !image.IsOwnDefault(variable)).ToArray();
+            bool hasFile = zooCfg is not (null or "" or "none"), hasVariables = zooCfg is null or "" && image.DescribesServer;
+            string? conflict = hasVariables ? FindOwnCluster(layers, variables, chosen) : null;
+            var zoo = hasFile || (hasVariables && conflict is null)
+                ? new ZooLayer(hasFile ? zooCfg : image.MountedFile, variables, options) : null;
+            zoo?.Apply();
+            var reader = layers.Apply(options, zoo is null ? variables : chosen);
+            if (conflict is not null) reader.Add($"{image.MountedFile ?? ImageVariables.Origin}: ignored, because {conflict}");
+            if (zooCfg is "") reader.Add($"{EnvironmentSettings.ZooCfg} is empty, so it is ignored");
+            zoo?.Conclude(reader);
+            if (zoo is null && options.Compatibility.Import)
+                throw new CommandException("--import: there is no ZooKeeper configuration to import from; add --zoo-cfg FILE");
+
             // Otherwise the HTTP port would bypass the permissions of the client port.
             bool isProtected = options.Users.Length > 0 || !Hosting.AuthenticationSettings.IsHttpOpen(options);
             if (isProtected && !reader.IsGiven("httpChanges")) options.HttpChanges = "operator";
@@ -40,9 +51,9 @@ internal static class ServeSettings
                 if (!reader.IsGiven("id")) options.Id = id;
                 if (!reader.IsGiven("protocol")) options.Protocol = protocol;
             }
-            reader.Check();
             reader.Finish();
-            return options;
+            string?[] problems = [.. zoo?.Zoo.Problems ?? [], reader.FindError(name => zoo?.Zoo.SourceOf(name))];
+            return new LoadedSettings(options, zoo?.Zoo, [.. problems.OfType<string>()]);
         }
         catch (QuorateConfigurationException error)
         {
@@ -60,6 +71,16 @@ internal static class ServeSettings
         throw new CommandException($"--set {name}{(name == set ? "" : "...")}: must be KEY=VALUE, as in --set tickTime=500");
     }
 
+    /// <summary>Returns why the member already has a cluster of its own, which leftover ZOO_* variables must not replace.</summary>
+    private static string? FindOwnCluster(Layers layers, Dictionary<string, string> variables, KeyValuePair<string, string>[] chosen)
+    {
+        var own = Defaults;
+        layers.Apply(own, variables);
+        return own.Members.Length + own.Keys.Length > 0 ? "Quorate's own settings list the members"
+            : !layers.Apply(Defaults, chosen).IsGiven("data") && DirectoryKeys.IsInUse(own.Data) ? $"{own.Data} already contains data"
+            : null;
+    }
+
     private static byte[] ReadFile(string file)
     {
         try
@@ -69,6 +90,26 @@ internal static class ServeSettings
         catch (Exception error) when (error is IOException or UnauthorizedAccessException)
         {
             throw new CommandException($"--config {file}: {error.Message}");
+        }
+    }
+
+    /// <summary>The sources that use Quorate's own names.</summary>
+    private sealed record Layers(string? ConfigFile, byte[]? Json, string[] Sets, GivenSetting[] Flags)
+    {
+        public SettingsReader Apply(QuorateOptions options, IEnumerable<KeyValuePair<string, string>> variables)
+        {
+            var reader = new SettingsReader(options);
+            if (ConfigFile is "") reader.Add($"--config or {EnvironmentSettings.ConfigFile} is empty, so no settings file is read");
+            else if (ConfigFile is not null)
+            {
+                var (inside, outside) = JsonSettings.Read(Json!, ConfigFile);
+                reader.Apply(inside);
+                reader.Ignore(outside);
+            }
+            reader.Apply(EnvironmentSettings.Of(variables), isOurs: false);
+            foreach (string set in Sets) reader.Apply([Parse(set)]);
+            reader.Apply(Flags);
+            return reader;
         }
     }
 }

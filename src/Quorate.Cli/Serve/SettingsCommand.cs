@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text;
+using Quorate.Cli.ZooCfg;
 using Quorate.Commands;
 using Spectre.Console;
 
@@ -15,11 +16,13 @@ internal static class SettingsCommand
         {
             Description = "Show only settings whose name or description contains this word", Arity = ArgumentArity.ZeroOrOne,
         };
-        var config = Flag.Optional<string?>("--config", "FILE", "JSON settings file to validate and apply as `serve` would");
+        var json = Flag.Switch("--json", "Print the result as JSON");
         var markdown = new Option<bool>("--markdown") { Description = "Print the settings table of the documentation", Hidden = true };
         var command = new Command("settings",
-            "List all settings and their effective values. The values are those that `serve` would use in the current environment.")
-            { word, config, markdown };
+            "List all settings and their effective values. The values are those that `serve` would use in the current environment. "
+            + "With --zoo-cfg, show how each line is understood, and exit with 2 if `serve` would refuse the configuration.")
+            { word, json, markdown };
+        var sources = new ZooCfgOptions(command);
         command.SetAction(parsed =>
         {
             if (parsed.GetValue(markdown))
@@ -27,8 +30,10 @@ internal static class SettingsCommand
                 Console.Write(Markdown());
                 return 0;
             }
-            var options = ServeSettings.Read(parsed.GetValue(config), ServeCommand.Environment(), [], []);
-            var warnings = parsed.GetValue(config) is null ? [] : SettingFiles.Check(options);
+            var loaded = sources.Load(parsed, []);
+            if (loaded.Zoo is not null || parsed.GetValue(json)) return Report(loaded, parsed.GetValue(word) ?? "", parsed.GetValue(json));
+            var options = loaded.Valid();
+            var warnings = sources.IsGiven(parsed) ? SettingFiles.Check(options) : [];
             var table = new Table().Border(TableBorder.None).AddColumns("setting", "value", "format", "description");
             foreach (var setting in Settings.All.Where(s => Has(s, parsed.GetValue(word) ?? "")))
                 table.AddRow([.. new[] { setting.Name, setting.Show(options), setting.Value, setting.About }.Select(Markup.Escape)]);
@@ -51,6 +56,37 @@ internal static class SettingsCommand
             page.Append(about.Replace("|", "\\|", StringComparison.Ordinal)).Append(" |\n");
         }
         return page.ToString();
+    }
+
+    private static int Report(LoadedSettings loaded, string word, bool isJson)
+    {
+        var options = loaded.Options;
+        List<string> problems = [.. loaded.Problems];
+        List<string> warnings = [.. options.Notices.Where(static n => n.Level >= 2).Select(static n => n.Text)];
+        Action[] checks =
+        [
+            () => warnings.AddRange(options.Check() is null ? SettingFiles.Check(options) : []),
+            () => Hosting.JaasFile.UsersOf(options.Compatibility),
+        ];
+        foreach (var check in checks)
+        {
+            try
+            {
+                check();
+            }
+            catch (Exception error) when (error is CommandException or QuorateConfigurationException)
+            {
+                if (!problems.Contains(error.Message)) problems.Add(error.Message);
+            }
+        }
+        var lines = (loaded.Zoo?.Entries ?? []).Where(line => line.Name.Contains(word, StringComparison.OrdinalIgnoreCase));
+        var shown = Settings.All.Where(s => word.Length > 0 ? Has(s, word)
+            : isJson || s.Name is "id" or "zookeeper" or "tickTime" || s.Get(options) != s.Get(ServeSettings.Defaults));
+        var report = new SettingsReport(loaded with { Problems = problems }, [.. lines], [.. shown], [.. warnings]);
+        if (isJson) report.PrintJson();
+        else report.Print();
+        foreach (string problem in problems) Program.Fail(problem);
+        return problems.Count == 0 ? 0 : Program.UsageError;
     }
 
     private static string FormatHint(Setting setting) => setting.Value switch

@@ -75,7 +75,7 @@ internal sealed class LocalCluster(int count, string directory, int zookeeperPor
         List<string> arguments =
         [
             "serve", "--id", $"{index + 1}", "--data", DataOf(index), "--zookeeper", ZooKeeper(index).ToString(),
-            "--http", Http(index).ToString(), "--until-input-ends",
+            "--http", Http(index).ToString(), "--until-input-ends", "--zoo-cfg", "none",
         ];
         string members = string.Join(',', Enumerable.Range(0, count).Select(i => $"{i + 1}={Loopback(peerPort + i)}"));
         if (IsKeyed) arguments.AddRange("--keys", KeysFile);

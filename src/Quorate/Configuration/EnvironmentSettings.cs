@@ -7,7 +7,10 @@ namespace Quorate;
 /// </summary>
 internal static partial class EnvironmentSettings
 {
-    public const string Source = "the environment", ConfigFile = "QUORATE_CONFIG";
+    public const string Source = "the environment", ConfigFile = "QUORATE_CONFIG", ZooCfg = "QUORATE_ZOO_CFG";
+
+    /// <summary>Set by the container image, whose other variables are defaults that yield to a ZooKeeper configuration.</summary>
+    public const string Image = "QUORATE_IN_CONTAINER";
 
     /// <summary>The fencing token that <c>quorate lock</c> passes to its child process, which may itself be a member.</summary>
     public const string Fence = "QUORATE_FENCE";
@@ -28,7 +31,7 @@ internal static partial class EnvironmentSettings
         {
             var match = SettingPattern().Match(written);
             if (!match.Success || TestPattern().IsMatch(written) || KubernetesPattern().IsMatch(written)
-                || written is Fence or Password or Servers or StackTrace
+                || written is Fence or Password or Servers or StackTrace or ZooCfg or Image
                 || written.Equals(ConfigFile, StringComparison.OrdinalIgnoreCase)) continue;
             yield return new GivenSetting(match.Groups["name"].Value.Replace("__", ".", StringComparison.Ordinal), value, Source, written);
         }

@@ -65,7 +65,16 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
     /// <summary>Validates the combined options. An error names the source of the invalid value.</summary>
     public void Check()
     {
-        if (options.Check() is { } wrong) throw new QuorateConfigurationException(wrong + SourceOf(wrong));
+        if (FindError(static _ => null) is { } wrong) throw new QuorateConfigurationException(wrong);
+    }
+
+    /// <summary>Returns the first error in the combined options, or null.</summary>
+    /// <param name="lowerSource">Returns the source of a setting that none of this reader's layers has specified, or null.</param>
+    public string? FindError(Func<string, string?> lowerSource)
+    {
+        if (options.Check() is not { } wrong) return null;
+        string name = wrong.Split(':')[0];
+        return !IsGiven(name) && lowerSource(name) is { } source ? $"{wrong} ({source})" : wrong + SourceOf(wrong);
     }
 
     /// <summary>Stores the notices in the options, for the member to log.</summary>
@@ -75,9 +84,8 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
         if (members.Setting is not null && options.Members.Length + options.Keys.Length == 0)
             AddNotice(2, $"'members' is empty ({members.Given.Source}): this member forms a single-member cluster");
         NoteIgnored(1, ZooKeeperSetting.Ignored, "");
-        NoteIgnored(2, ZooKeeperSetting.Encryption, "; no encryption is enabled: see docs/security.md");
-        NoteIgnored(2, ZooKeeperSetting.Login,
-            "; only the ip and digest authentication schemes are supported, and clients need not use either");
+        NoteIgnored(2, ZooKeeperSetting.Encryption, "; see docs/security.md for TLS, and docs/zoo-cfg.md for --zoo-cfg");
+        NoteIgnored(2, ZooKeeperSetting.Login, "; see jaasFile, requiredAuthSchemes and tlsMembers; Kerberos is not supported");
         NoteIgnored(2, ZooKeeperSetting.Revocation, "; a revoked certificate is accepted until it expires (docs/security.md)");
         NoteIgnored(2, ZooKeeperSetting.Audit, "; set auditLog=FILE to keep an audit log");
         if (_serveOnly.Count > 0)
@@ -96,7 +104,8 @@ internal sealed class SettingsReader(QuorateOptions options, bool embedded = fal
         }
         if (ZooKeeperSettings.Find(given.Name) is not ZooKeeperSetting.Unknown and var kind)
         {
-            _zooKeeper.Add((kind, given.DisplayName));
+            if (ZooKeeperSettings.FindCounterpart(given.Name) is not { } own) _zooKeeper.Add((kind, given.DisplayName));
+            else AddNotice(2, $"{given.DisplayName} ({given.Source}) is ignored: set {own}, or use `quorate serve --zoo-cfg FILE`");
             return;
         }
         string? near = Settings.Nearest(given.Name, Settings.All.Select(s => s.Name))

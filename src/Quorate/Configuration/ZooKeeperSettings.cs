@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Quorate;
 
-/// <summary>Classifies a ZooKeeper setting that has no effect in Quorate.</summary>
+/// <summary>Classifies a ZooKeeper setting that has no effect outside zoo.cfg.</summary>
 internal enum ZooKeeperSetting : byte
 {
     /// <summary>Not a ZooKeeper setting; possibly a typo.</summary>
@@ -11,10 +11,10 @@ internal enum ZooKeeperSetting : byte
     /// <summary>Tunes a component that Quorate does not have, or that tunes itself.</summary>
     Ignored,
 
-    /// <summary>Requests an unsupported form of encryption.</summary>
+    /// <summary>Configures encryption.</summary>
     Encryption,
 
-    /// <summary>Requests an unsupported form of authentication.</summary>
+    /// <summary>Configures authentication.</summary>
     Login,
 
     /// <summary>Requests certificate revocation checks, which are not supported.</summary>
@@ -25,8 +25,8 @@ internal enum ZooKeeperSetting : byte
 }
 
 /// <summary>
-/// Lists the ZooKeeper 3.9 settings that have no effect in Quorate, from its administrator's guide, sample files and start scripts. They
-/// are accepted, with or without the prefix <c>zookeeper.</c>, and logged. The few that have an equivalent are rejected with its name.
+/// Lists the ZooKeeper 3.9 settings that are ignored among Quorate's own settings; some of them take effect through zoo.cfg. They are
+/// accepted, with or without the prefix <c>zookeeper.</c>, and logged. Addresses and members are rejected with Quorate's name for them.
 /// </summary>
 internal static partial class ZooKeeperSettings
 {
@@ -124,6 +124,39 @@ internal static partial class ZooKeeperSettings
             _ => null,
         };
     }
+
+    /// <summary>Returns the setting of Quorate that an ignored key would reach through zoo.cfg, or null.</summary>
+    public static string? FindCounterpart(string name) => SettingValues.Normalize(WithoutPrefix(name)) switch
+    {
+        "datalogdir" => "data",
+        "dynamicconfigfile" => "members",
+        "quorumlistenonallips" => "peer",
+        "reconfigenabled" => "allowReconfig",
+        "skipacl" => "checkAcls",
+        "adminenableserver" or "adminserveraddress" or "adminserverport" => "adminServer",
+        "admincommandurl" => "adminServerPath",
+        "metricsproviderclassname" or "metricsproviderhttphost" or "metricsproviderhttpport" => "prometheus",
+        "enforceauthenabled" or "enforceauthschemes" or "sessionrequireclientsaslauth" => "requiredAuthSchemes",
+        "allowsaslfailedclients" => "saslAllowFailed",
+        "saslserverconfig" => "jaasSection",
+        "superuser" => "saslSuperUsers",
+        "saslauthenticationprovidersuperpassword" => "saslSuperPassword",
+        "x509authenticationprovidersuperuser" => "x509SuperUser",
+        "digestauthenticationproviderdigestalg" => "digestAlgorithm",
+        "clientportunification" => "tlsOnClientPort",
+        "sslprotocol" or "sslenabledprotocols" => "tlsProtocols",
+        "sslciphersuites" => "tlsCipherSuites",
+        "sslclienthostnameverification" => "tlsVerifyClientHosts",
+        "sslquorumprotocol" or "sslquorumenabledprotocols" => "tlsMembersProtocols",
+        "sslquorumciphersuites" => "tlsMembersCipherSuites",
+        "sslquorumclientauth" => "tlsMembersClientAuth",
+        "sslquorumhostnameverification" or "sslquorumclienthostnameverification" => "tlsMembersVerifyHosts",
+        "sslquorumkeystorelocation" => "tlsMembersCertificate",
+        "sslquorumkeystorepassword" => "tlsMembersPassword",
+        "sslquorumtruststorelocation" => "tlsMembers",
+        "sslquorumtruststorepassword" => "tlsMembersAuthorityPassword",
+        _ => null,
+    };
 
     /// <summary>Removes the prefix <c>zookeeper.</c>, which Java system properties have and zoo.cfg does not.</summary>
     public static string WithoutPrefix(string name)

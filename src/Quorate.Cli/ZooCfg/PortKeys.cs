@@ -1,0 +1,90 @@
+namespace Quorate.Cli.ZooCfg;
+
+/// <summary>Applies the addresses of the client ports, the AdminServer and the Prometheus port.</summary>
+internal static class PortKeys
+{
+    private const string AllInterfaces = "0.0.0.0", Metrics = "org.apache.zookeeper.metrics.";
+
+    public static void Apply(ZooConfiguration zoo, ServerLine? own)
+    {
+        var client = AddressOf(zoo, "clientPortAddress", "clientPort");
+        if (own is not null && Address.Parse(own.ClientAddress, out _) is { } listed)
+        {
+            if (client is { } given && Contradicts(given, listed))
+                zoo["clientPort"]!.Refuse($"{given} differs from the client address {listed} of server.{own.Id}; remove one of them");
+            client = IsWildcard(listed) ? client ?? listed : listed;
+        }
+        zoo.Set("zookeeper", client?.ToString() ?? "none", "clientPort", "clientPortAddress");
+        if (AddressOf(zoo, "secureClientPortAddress", "secureClientPort") is { } secure)
+            zoo.Set("secureClientPort", secure, "secureClientPort", "secureClientPortAddress");
+        // Quorate's own API is new to this deployment: it must neither be open to others nor take a port that is in use.
+        zoo.Set("http", "127.0.0.1:0");
+        zoo.Set("httpChanges", "operator");
+        ApplyAdminServer(zoo);
+        ApplyMetrics(zoo);
+    }
+
+    /// <summary>Checks the final addresses.</summary>
+    public static void Conclude(ZooConfiguration zoo, SettingsReader higher)
+    {
+        var options = zoo.Options;
+        if (options is { ZooKeeper: "none", SecureClientPort: "" } && zoo["clientPort"] is null)
+            zoo.Refuse($"{zoo.Origin}: there is no client port; set clientPort, or end this server's line with ;PORT");
+        if (Quorate.Http.HttpEndpoint.Parse(options.Http, out _) is not { Address.Port: > 0 } http
+            || Address.Parse(options.Compatibility.AdminServer, out _) is not { } admin || admin.Port != http.Address.Port
+            || !(IsWildcard(admin) || IsWildcard(http.Address) || admin.Host == http.Address.Host)) return;
+        higher.Add($"the AdminServer is disabled, because 'http' uses its port {admin.Port}; change http or admin.serverPort");
+        options.Compatibility.AdminServer = "";
+    }
+
+    private static bool IsWildcard(Address address) => address.Host is AllInterfaces or "::";
+
+    /// <summary>Compares two addresses without resolving names, because two names can refer to one host.</summary>
+    private static bool Contradicts(Address given, Address listed) => given.Port != listed.Port
+        || (!IsWildcard(given) && !IsWildcard(listed) && System.Net.IPAddress.TryParse(given.Host, out var first)
+            && System.Net.IPAddress.TryParse(listed.Host, out var second) && !first.Equals(second));
+
+    private static void ApplyAdminServer(ZooConfiguration zoo)
+    {
+        const string enable = "admin.enableServer";
+        if (zoo[enable] is { IsFalse: true })
+        {
+            zoo[enable]!.Mark(ZooStatus.Honored, "the AdminServer is disabled");
+            zoo.Ignore("admin.", "the AdminServer is disabled", except: static e => e.Key == enable);
+            return;
+        }
+        if (zoo[enable] is { IsTrue: false } unclear) unclear.Warn("the AdminServer is enabled, because the value is not 'false'");
+        var address = AddressOf(zoo, "admin.serverAddress", "admin.serverPort", 8080)!.Value;
+        zoo.Set("adminServer", address, enable, "admin.serverAddress", "admin.serverPort");
+        zoo.Copy("admin.commandURL", "adminServerPath");
+    }
+
+    private static void ApplyMetrics(ZooConfiguration zoo)
+    {
+        const string host = "metricsProvider.httpHost", port = "metricsProvider.httpPort";
+        var provider = zoo["metricsProvider.className"];
+        if (provider?.Value == Metrics + "prometheus.PrometheusMetricsProvider")
+        {
+            zoo.Set("prometheus", AddressOf(zoo, host, port, 7000)!.Value, provider.Key, host, port);
+            return;
+        }
+        zoo.Ignore("metricsProvider.", "the Prometheus provider is not selected");
+        if (provider is not null && !provider.Value.StartsWith(Metrics + "impl.", StringComparison.Ordinal))
+            provider.Warn("no effect: only ZooKeeper's Prometheus provider is supported");
+    }
+
+    private static Address? AddressOf(ZooConfiguration zoo, string hostKey, string portKey, int? defaultPort = null)
+    {
+        var host = zoo[hostKey];
+        if ((zoo.Number(portKey, 0, ushort.MaxValue) ?? defaultPort) is not { } port)
+        {
+            if (zoo[portKey] is null) host?.Refuse($"{portKey} is not set; add it, or remove this line");
+            return null;
+        }
+        // Java resolves an empty host name to the loopback address.
+        string name = host is null ? AllInterfaces : host.Value.Length == 0 ? "127.0.0.1" : host.Value.Trim('[', ']');
+        var address = new Address(name, (int)port);
+        if (Address.Parse(address.ToString(), out _) is null) host!.Refuse($"'{host.Value}' is not a host name or an IP address");
+        return address;
+    }
+}

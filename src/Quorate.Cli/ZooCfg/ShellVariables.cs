@@ -1,0 +1,101 @@
+using System.Text;
+using System.Text.RegularExpressions;
+using Quorate.Commands;
+
+namespace Quorate.Cli.ZooCfg;
+
+/// <summary>
+/// Follows the assignments in shell scripts such as java.env. An assignment that depends on a condition is not applied, but its words
+/// are kept in <see cref="Unapplied"/>, so that no option is missed.
+/// </summary>
+internal sealed partial class ShellVariables(Dictionary<string, string> values)
+{
+    private const int MaxFiles = 32;
+    private readonly Dictionary<string, string> _sources = [];
+    private readonly List<string> _unapplied = [];
+    private int _files;
+
+    /// <summary>Gets the words of commands, of conditional assignments, and of variables that the JVM does not receive directly.</summary>
+    public IEnumerable<string> Unapplied => _unapplied.Distinct();
+
+    public string? ValueOf(string name) => values.GetValueOrDefault(name);
+
+    /// <summary>Returns the file and line in which a word first appears.</summary>
+    public string? SourceOf(string word) => _sources.GetValueOrDefault(word);
+
+    /// <summary>Reads a script if it exists. Throws <see cref="CommandException"/> if it cannot be understood.</summary>
+    public void Read(string path, bool isConditional = false)
+    {
+        if (!File.Exists(path)) return;
+        if (++_files > MaxFiles) throw new CommandException($"cannot read {path}: the scripts include more than {MaxFiles} files");
+        var lexer = new ShellLexer(ConfigText.Read(path, Encoding.UTF8).ReplaceLineEndings("\n"), ValueOf);
+        try
+        {
+            ReadCommands(lexer, path, isConditional ? 1 : 0);
+        }
+        catch (FormatException error)
+        {
+            throw new CommandException($"cannot read the JVM options in {path} line {lexer.Line}: {error.Message}");
+        }
+    }
+
+    private void ReadCommands(ShellLexer lexer, string path, int depth)
+    {
+        string? command = null;
+        bool isChained = false, hasWords = false;
+        int parentheses = 0;
+        while (lexer.Next() is var (word, isOperator))
+        {
+            bool isConditional = depth > 0 || parentheses > 0 || isChained;
+            string source = $"{path} line {lexer.Line}";
+            if (isOperator)
+            {
+                parentheses = Math.Max(0, parentheses + (word == "(" ? 1 : word == ")" ? -1 : 0));
+                isChained = word is "&" or "|" || (isChained && !hasWords);
+                command = null;
+            }
+            else if (word == "{" || (command is null && word is "if" or "case" or "for" or "while" or "until" or "return" or "exit"))
+                depth++;
+            else if (command is null && word is "fi" or "esac" or "done" or "}") depth--;
+            else if (command is null or "export" or "declare" or "readonly" && Assignment().Match(word) is { Success: true } parts)
+            {
+                string name = parts.Groups["name"].Value;
+                Assign(name, (parts.Groups["append"].Success ? ValueOf(name) : "") + word[parts.Length..], source, isConditional);
+            }
+            else if (command is "." or "source")
+                Read(ShellLexer.IsKnown(word) ? word : throw new FormatException("write the included file's full path"), isConditional);
+            else if (command is "unset") Assign(word, "", source, isConditional);
+            else if (word is not ("then" or "else" or "do"))
+            {
+                command ??= word;
+                _unapplied.AddRange(Record(Assignment().Replace(word, ""), source).Where(w => command == "eval" || JvmOptions.IsOption(w)));
+            }
+            hasWords = !isOperator;
+        }
+    }
+
+    private void Assign(string name, string value, string source, bool isConditional)
+    {
+        string[] words = Record(value, source);
+        bool isForServer = JvmOptions.Variables.Contains(name);
+        if (isForServer ? isConditional : name != "CLIENT_JVMFLAGS")
+            _unapplied.AddRange(words.Where(word => isForServer || JvmOptions.IsOption(word)));
+        if (!isConditional) values[name] = value;
+        else if (!isForServer)
+            values[name] = value.Contains(ShellLexer.Computed, StringComparison.Ordinal) ? ShellLexer.Computed : ShellLexer.Unset;
+    }
+
+    private string[] Record(string value, string source)
+    {
+        string[] words = JvmOptions.Split(value);
+        foreach (string word in words)
+        {
+            if (JvmOptions.IsOption(word)) _sources.TryAdd(word, source);
+            else _sources[word] = source;
+        }
+        return words;
+    }
+
+    [GeneratedRegex(@"^(?<name>[A-Za-z_]\w*)(?<append>\+)?=")]
+    private static partial Regex Assignment();
+}

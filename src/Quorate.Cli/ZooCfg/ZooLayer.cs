@@ -1,0 +1,61 @@
+using System.Text;
+
+namespace Quorate.Cli.ZooCfg;
+
+/// <summary>Applies a ZooKeeper configuration as the lowest layer of a member's settings. It writes no file.</summary>
+/// <param name="file">The path of zoo.cfg, or null to use the variables of the official image.</param>
+internal sealed class ZooLayer(string? file, Dictionary<string, string> environment, QuorateOptions options)
+{
+    private readonly ImageVariables _image = new(environment);
+
+    public ZooConfiguration Zoo { get; } = new(file ?? ImageVariables.Origin, options);
+
+    /// <summary>Reads all sources, and assigns their values and ZooKeeper's defaults.</summary>
+    public void Apply()
+    {
+        var lines = file is null ? _image.Lines(Zoo)
+            : JavaProperties.Parse(ConfigText.Read(file, Encoding.Latin1), line => $"{file} line {line}");
+        foreach (var line in lines) Zoo.Add(line);
+        JvmOptions.Read(Zoo, environment, file is null ? _image.ScriptDirectory : Path.GetDirectoryName(Path.GetFullPath(file)));
+        DirectoryKeys.Apply(Zoo);
+        PortKeys.Apply(Zoo, EnsembleKeys.Apply(Zoo, _image.FallbackId(file is not null)));
+        ApplyLimits();
+        TlsKeys.Apply(Zoo);
+        AccessKeys.Apply(Zoo);
+    }
+
+    /// <summary>Checks the result after the higher layers are applied, because they can supply a missing protection.</summary>
+    public void Conclude(SettingsReader higher)
+    {
+        Zoo.Try(() => DirectoryKeys.Conclude(Zoo, higher));
+        PortKeys.Conclude(Zoo, higher);
+        TlsKeys.Conclude(Zoo, higher);
+        AccessKeys.Conclude(Zoo, higher);
+        _image.Conclude(Zoo, file is not null);
+        Zoo.Options.Notices = Zoo.Conclude(higher);
+    }
+
+    private void ApplyLimits()
+    {
+        const string words = "4lw.commands.whitelist", buffer = "jute.maxbuffer";
+        (string Key, long? Default)[] numbers =
+        [
+            ("tickTime", 3000), ("maxClientCnxns", 60), ("minSessionTimeout", null), ("maxSessionTimeout", null),
+            ("znode.container.checkIntervalMs", null), ("znode.container.maxPerMinute", null),
+            ("znode.container.maxNeverUsedIntervalMs", null),
+        ];
+        foreach (var (key, fallback) in numbers)
+            if ((Zoo.Number(key, long.MinValue, long.MaxValue) ?? fallback) is { } number) Zoo.Set(key, number, key);
+        Zoo.Set("extendedTypesEnabled", Zoo.Flag("extendedTypesEnabled"), "extendedTypesEnabled");
+        Zoo.Set("enforceQuota", Zoo.Flag("enforceQuota"), "enforceQuota");
+        // ZooKeeper splits only at commas, and an empty list would enable every command in Quorate.
+        var items = (Zoo[words]?.Value ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            .ToLookup(static word => word == "*" || word.All(char.IsAsciiLetter));
+        Zoo.Set(words, string.Join(',', items[true].DefaultIfEmpty("srvr")), words);
+        foreach (string item in items[false]) Zoo[words]!.Warn($"'{item}' enables no command; write only names and commas");
+        if (Zoo.Number(buffer, 0, long.MaxValue) is not { } bytes) return;
+        Zoo.Set(buffer, Math.Min(bytes, Limits.MaxJuteBufferBytes), buffer);
+        if (bytes > Limits.MaxJuteBufferBytes)
+            Zoo[buffer]!.Warn($"lowered to Quorate's maximum of {Limits.MaxJuteBufferBytes} bytes; larger requests and znodes are refused");
+    }
+}

@@ -1,0 +1,39 @@
+using System.Text.Json.Nodes;
+
+namespace Quorate.Cli.Tests.ZooCfg;
+
+public class ZooCfgCommandTests : ZooCfgFixture
+{
+    [Fact]
+    public void Settings_lists_all_problems_hides_secrets_and_writes_nothing()
+    {
+        Sample("09");
+        Write("java.env", "JVMFLAGS='-Djava.security.auth.login.config=~/09.jaas -Dtoken=hunter'");
+        string path = Write("zoo.cfg", Basic + "secureClientPort=2281\nssl.keyStore.location=~/missing.p12\nssl.keyStore.password=hunter\n"
+            + "ssl.keyStore.pasword=hunter\nDigestAuthenticationProvider.superDigest=a:hunter\nssl.ocsp=true\naudit.enable=true");
+        var text = Command.Run("settings", "--zoo-cfg", path);
+        var json = Command.Run("settings", "--zoo-cfg", path, "--json");
+        var serve = Command.Run("serve", "--zoo-cfg", path);
+        Assert.Equal((2, 2, 2), (text.Code, json.Code, serve.Code));
+        Assert.Matches("revocation.*\n.*missing.p12.*\n.*Kerberos", text.Error);
+        Assert.DoesNotContain("hunter", $"{text}{json}{serve}", StringComparison.Ordinal);
+        Assert.Equal(11, JsonNode.Parse(json.Out)!["lines"]!.AsArray().Count);
+        Assert.False(Directory.Exists(Expand("~/d")));
+    }
+
+    [Fact]
+    public void A_member_starts_from_the_file_and_status_finds_it()
+    {
+        string path = Write("zoo.cfg",
+            "dataDir=~/d\nclientPort=0\nclientPortAddress=127.0.0.1\nadmin.enableServer=false\naudit.enable=true\ninitLimit=5");
+        Assert.Equal(0, Command.Run("settings", "--zoo-cfg", path).Code);
+        using var member = Command.Start("serve", "--zoo-cfg", path);
+        member.WaitFor(static output => output.Contains("ready: id=", StringComparison.Ordinal));
+        var status = Command.Run("status", "--servers", member.Out.Split("ready: id=1 zookeeper=")[1].Split(' ')[0]);
+        Assert.True(status.Code == 0, status.Error);
+        Assert.Equal(2, member.Out.Split("initLimit").Length);
+        Assert.True(File.Exists(Expand("~/d/quorate/audit.log")));
+        member.Signal(15);
+        Assert.Equal(0, member.WaitForEnd(30));
+    }
+}
