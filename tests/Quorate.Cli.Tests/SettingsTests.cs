@@ -347,7 +347,7 @@ public class SettingsTests
     [InlineData("tickTime", "0")]
     [InlineData("minSessionTimeout", "99999999")]
     [InlineData("jute.maxbuffer", "10")]
-    [InlineData("jute.maxbuffer", "5000000")]
+    [InlineData("jute.maxbuffer", "8388609")]
     [InlineData("segmentBytes", "5000")]
     [InlineData("logLevel", "loud")]
     [InlineData("logFormat", "xml")]

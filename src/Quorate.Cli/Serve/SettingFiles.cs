@@ -32,7 +32,7 @@ internal sealed class SettingFiles : IEventLog
         }
         if (options.Http.StartsWith("https://", StringComparison.OrdinalIgnoreCase)) _ = OfHttps(options);
         string? folder = options.AuditLog.Length > 0 ? Path.GetDirectoryName(Path.GetFullPath(options.AuditLog)) : null;
-        if (folder is not null && folder != Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.Data)) && !Directory.Exists(folder))
+        if (folder is not null && !AuditLog.IsInDataDirectory(options) && !Directory.Exists(folder))
             throw new CommandException($"auditLog: the directory {folder} does not exist: create it, or name another file");
         return notes._warnings;
     }

@@ -19,6 +19,7 @@ internal static class AccessKeys
         zoo.Set("checkAcls", zoo["skipACL"]?.Value != "yes", "skipACL");
         if (zoo["skipACL"] is { Value: not ("yes" or "no" or "false") } skip)
             skip.Mark(ZooStatus.NoEffect, "ACLs are checked, as in ZooKeeper, because the value is not 'yes'", isWarning: true);
+        if (zoo.Flag("audit.enable")) zoo.Set("auditLog", "audit.log", "audit.enable");
         ApplySuperUsers(zoo);
         ApplyRequiredSchemes(zoo);
         foreach (var provider in zoo.WithPrefix("authProvider."))
@@ -34,11 +35,7 @@ internal static class AccessKeys
     public static void Conclude(ZooConfiguration zoo, SettingsReader higher)
     {
         var options = zoo.Options;
-        if (zoo.Flag("audit.enable"))
-        {
-            bool isReplaced = higher.IsGiven("auditLog") && options.AuditLog.Length > 0;
-            zoo.Set("auditLog", isReplaced ? options.AuditLog : Path.Join(options.Data, "audit.log"), "audit.enable");
-        }
+        if (options.AuditLog.Length > 0 && !higher.IsGiven("auditLog")) options.AuditLog = Path.Join(options.Data, options.AuditLog);
         if (options.Compatibility.JaasFile.Length > 0) return;
         zoo.WithPrefix("authProvider.").FirstOrDefault(static e => e.Value == Sasl)
             ?.Warn($"no client can log in with SASL, because there is no JAAS file; add -D{ZooKeys.Jaas}=FILE to SERVER_JVMFLAGS");

@@ -28,7 +28,7 @@ internal static class JvmOptions
             values["ZOOCFGDIR"] = directory;
             var scripts = s_scripts.Select(name => Path.Join(directory, name));
             if (directory.StartsWith("/etc/zookeeper/", StringComparison.Ordinal)) scripts = scripts.Append("/etc/default/zookeeper");
-            foreach (string script in scripts) configuration.Try(() => shell.Read(script));
+            foreach (string script in scripts.Where(File.Exists)) configuration.Try(() => shell.Read(script));
         }
         var inherited = WordsOf(environment);
         var final = WordsOf(values);

@@ -23,10 +23,10 @@ internal sealed partial class ShellVariables(Dictionary<string, string> values)
     /// <summary>Returns the file and line in which a word first appears.</summary>
     public string? SourceOf(string word) => _sources.GetValueOrDefault(word);
 
-    /// <summary>Reads a script if it exists. Throws <see cref="CommandException"/> if it cannot be understood.</summary>
+    /// <summary>Reads a script. Throws <see cref="CommandException"/> if it cannot be understood.</summary>
     public void Read(string path, bool isConditional = false)
     {
-        if (!File.Exists(path)) return;
+        if (isConditional && !File.Exists(path)) return;
         if (++_files > MaxFiles) throw new CommandException($"cannot read {path}: the scripts include more than {MaxFiles} files");
         var lexer = new ShellLexer(ConfigText.Read(path, Encoding.UTF8).ReplaceLineEndings("\n"), ValueOf);
         try

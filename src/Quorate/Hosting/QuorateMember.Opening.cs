@@ -75,6 +75,7 @@ public sealed partial class QuorateMember : IRunnable
         _links = _keyedIdentity is null ? null
             : new LinkThread(_signatures!, _keyedIdentity.Key, _keyedIdentity.Self, _keyedIdentity.Group, network.Wakeup.Signal);
         _users = Options.Users.Length == 0 ? null : new UsersFile(Options.Users, notes, network.Post);
+        if (AuditLog.IsInDataDirectory(Options)) disk.CreateDirectory(Options.Data);
         _audit = Options.AuditLog.Length == 0 ? null : new AuditLog(Options.AuditLog, Options.Id, notes);
         if (_audit is not null) _recording?.Name<IAudit>("audit", _audit);
         _meter = new LoadMeter(_runner);

@@ -43,6 +43,10 @@ internal sealed class AuditLog : IAudit
     /// <summary>The address of the HTTP client on whose behalf the current task runs; null for a call from the application.</summary>
     public static AsyncLocal<string?> Caller { get; } = new();
 
+    /// <summary>Returns whether the file is in the data directory, which the member creates if it is missing.</summary>
+    public static bool IsInDataDirectory(QuorateOptions options) => options.AuditLog.Length > 0
+        && Path.GetDirectoryName(Path.GetFullPath(options.AuditLog)) == Path.TrimEndingDirectorySeparator(Path.GetFullPath(options.Data));
+
     public void Changed(in AuditedChange change) => _changes.Writer.TryWrite((DateTimeOffset.UtcNow, change));
 
     /// <summary>Audits a change that an operator or the embedding application requested.</summary>

@@ -48,6 +48,7 @@ public class ZooCfgEnvironmentTests : ZooCfgFixture
     [InlineData("JVMFLAGS=-Djava.security.auth.login.config=$UNSET/jaas", "unset variable")]
     [InlineData("JVMFLAGS=\"%", "closing")]
     [InlineData(". $UNSET/more.sh", "full path")]
+    [InlineData(". ~/missing.sh", "cannot read")]
     [InlineData(". ~/java.env", "more than 32 files")]
     public void A_security_option_in_a_script_is_never_missed(string script, string problem)
     {
