@@ -99,7 +99,8 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
 {
     private readonly ReplicaId _self = options.Self;
     private readonly string _protocol = options.Protocol.Name;
-    private readonly (ReplicaId Id, string Address)[] _listed = [.. options.Members.Where(m => !options.IsObserver(m.Id)).OrderBy(m => m.Id)];
+    private readonly (ReplicaId Id, string Address)[] _listed =
+        [.. options.Members.Where(m => !options.IsObserver(m.Id)).OrderBy(m => m.Id)];
     private readonly ServerAgreement _servers = new(options);
     private readonly PeerState[] _peers = new PeerState[256];
     private BootstrapRecord? _offer;

@@ -170,7 +170,8 @@ internal sealed class Membership(SessionHost sessions, IEventLog eventLog, Windo
             MembershipChange.Add when member is not null => $"member {id.Value} is in the configuration already",
             MembershipChange.Add when ValidateGrowth(present.Members.Length + 1) is { } tooMany => tooMany,
             MembershipChange.Add when address.Length == 0 => "an address HOST:PORT is needed",
-            MembershipChange.Add when ownAddress.Length == 0 && present.Find(sessions.Self)?.Server is null => WithoutAddress(sessions.Self),
+            MembershipChange.Add when ownAddress.Length == 0 && present.Find(sessions.Self)?.Server is null =>
+                WithoutAddress(sessions.Self),
             MembershipChange.Add when Array.Find(present.Members, m => m.Address == address) is { } other => $"{address} is the address of member {other.Id.Value}",
             MembershipChange.Remove or MembershipChange.Keep when member is null => $"member {id.Value} is not in the configuration",
             MembershipChange.Remove when member!.Voter && present.VoterCount == 1 => "the last voter cannot be removed",

@@ -47,7 +47,8 @@ public class PermissionMatrixTests
         string login = by == Proof.Password ? kind : "", certificate = by == Proof.Certificate ? kind : "";
         var (typed, gossip) = (stage.Typed(login, certificate: certificate), stage.Gossip(login, certificate: certificate));
         Assert.True(typed.IsWelcome && gossip.IsWelcome, typed.Reason + gossip.Reason);
-        foreach (var row in OperationTable.All.Where(row => row.Path is not (RequestPath.Http or RequestPath.Backup or RequestPath.ZooKeeper)))
+        foreach (var row in OperationTable.All.Where(
+            row => row.Path is not (RequestPath.Http or RequestPath.Backup or RequestPath.ZooKeeper)))
         {
             bool allowed = row.Permission == Permission.None || has.Contains(row.Permission);
             if (row.Permission == Permission.Manage && !row.Has(OperationTraits.NamesGroup) && kind == "manager") allowed = false;
