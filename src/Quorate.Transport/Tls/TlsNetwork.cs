@@ -96,15 +96,15 @@ internal sealed class TlsNetwork(SocketNetwork network, Certificates certificate
         string from = "";
         try
         {
-            var remote = socket.RemoteEndPoint as IPEndPoint ?? throw new SocketException((int)SocketError.NotConnected);
-            from = Endpoints.Text(remote);
+            var peer = socket.RemoteEndPoint as IPEndPoint ?? throw new SocketException((int)SocketError.NotConnected);
+            from = Endpoints.Text(peer);
             // The socket inherits nonblocking mode from the listener, but NetworkStream needs a blocking one.
             (socket.Blocking, socket.NoDelay) = (true, true);
             using var timeout = CancellationTokenSource.CreateLinkedTokenSource(side.End);
             timeout.CancelAfter(HandshakeTimeoutMillis);
             var stream = await TlsHandshake.AcceptAsync(socket, certificates, asked, timeout.Token).ConfigureAwait(false);
             if (certificates.Current.Rules is { ChecksClientName: true } rules)
-                await HostVerifier.VerifyAsync(stream, remote.Address, null, rules, timeout.Token).ConfigureAwait(false);
+                await HostVerifier.VerifyAsync(stream, peer.Address, null, rules, timeout.Token).ConfigureAwait(false);
             string shown = (stream.RemoteCertificate as X509Certificate2)?.GetNameInfo(X509NameType.SimpleName, forIssuer: false) ?? "";
             string subject = stream.RemoteCertificate is X509Certificate2 remote ? SubjectName.Format(remote.SubjectName.RawData) : "";
             network.Post(() =>

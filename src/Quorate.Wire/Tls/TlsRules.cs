@@ -45,13 +45,15 @@ internal sealed record TlsRules(string Protocols = "", string CipherSuites = "")
         if (CipherSuites.Length == 0) return (versions, null);
         TlsCipherSuite[] suites =
             [.. Split(CipherSuites).Where(static n => !s_disabled.Any(d => n.Contains(d, StringComparison.Ordinal))).Select(ParseSuite)];
-        versions &= Union(suites.Select(static suite => (int)suite >> 8 == 0x13 ? SslProtocols.Tls13 : SslProtocols.Tls12));
+        versions &= Union(suites.Select(static suite => IsForTls13(suite) ? SslProtocols.Tls13 : SslProtocols.Tls12));
         if (versions == SslProtocols.None)
             throw new TlsException($"'{CipherSuites}' has no secure cipher suite for the enabled TLS versions: add one");
         if (OperatingSystem.IsWindows() || OperatingSystem.IsAndroid())
             throw new TlsException("this operating system does not let a process choose cipher suites: use the system's policy instead");
         return (versions, new CipherSuitesPolicy(suites));
     }
+
+    private static bool IsForTls13(TlsCipherSuite suite) => (int)suite >> 8 == 0x13;
 
     private static string[] Split(string list) => list.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
