@@ -8,7 +8,7 @@ internal static class ZooKeeperDigest
 {
     public const int Version = 2;
 
-    private static readonly uint[] Tables = CreateTables();
+    private static readonly uint[] s_tables = CreateTables();
 
     public static long Of(ReadOnlySpan<byte> path, ReadOnlySpan<byte> data, in PersistedStat stat) =>
         Covers(path) ? Finish(Begin(path, data), stat) : 0;
@@ -30,7 +30,7 @@ internal static class ZooKeeperDigest
     [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static uint Update(uint crc, ReadOnlySpan<byte> bytes)
     {
-        uint[] tables = Tables;
+        uint[] tables = s_tables;
         for (; bytes.Length >= 8; bytes = bytes[8..])
         {
             uint first = crc ^ BinaryPrimitives.ReadUInt32LittleEndian(bytes);
