@@ -121,6 +121,7 @@ public class PackageTests(Outside outside)
     public async Task A_program_with_the_package_runs_members()
     {
         string app = await outside.MakeAppAsync("package", $"<PackageReference Include=\"Quorate\" Version=\"{VersionOf("Quorate")}\" />");
+        await AddNuGetOrgAsync(app); // for Snappier
         string said = await BuildAndRunAsync(app, await CompileClientAsync());
         Assert.Contains("ahead of time: report True True", said, StringComparison.Ordinal);
         Assert.Matches(@"values: \(north, Friday\) \(7, bolt\) 5 a,b x (stored|refused)", said);

@@ -40,6 +40,12 @@ public sealed class FixtureTests
             File.Copy(snapshot.Path, files.PathOf(Path.GetFileName(snapshot.Path)));
             int end = (int)SnapshotReader.Read(snapshot, new ImageTree(), null, default).FuzzyEnd;
             File.Copy(plain.WriteLog([.. transactions[..end]]), files.PathOf("log.1"));
+            if (Xunit.Record.Exception(files.Read) is { } error)
+            {
+                // The server was in the middle of the next transaction when it wrote the trailer.
+                Assert.Contains("does not match ZooKeeper's digest", error.Message);
+                File.Copy(plain.WriteLog([.. transactions[..(end + 1)]]), files.PathOf("log.1"), overwrite: true);
+            }
             Assert.Equal(Dump(plain.Read()), Dump(files.Read()));
             if (end == snapshot.Zxid) continue;
             files.WriteLog([.. transactions[..(end - 1)]]);

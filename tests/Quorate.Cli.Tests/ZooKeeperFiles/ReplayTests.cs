@@ -156,12 +156,24 @@ public sealed class ReplayTests : IDisposable
     [Fact]
     public void A_wrong_digest_that_a_healthy_server_can_write_is_a_warning()
     {
-        byte[][] causes = [Create(2, "/grüß"), Create(2, "/b", cversion: int.MinValue), Transaction(2, 5, Jute("/", "x", 1))];
+        byte[][] causes = [Create(2, "/b", cversion: int.MinValue), Transaction(2, 5, Jute("/", "x", 1))];
         foreach (var (index, cause) in causes.Index())
         {
-            _files.WriteLog(Create(1, "/a", cversion: index == 1 ? int.MaxValue : 1), Jute(cause, 2, 5L));
+            _files.WriteLog(Create(1, "/a", cversion: index == 0 ? int.MaxValue : 1), Jute(cause, 2, 5L));
             Assert.Contains("does not match", Assert.Single(_files.Read().Warnings));
         }
+    }
+
+    [Fact]
+    public void The_digest_is_verified_in_a_legacy_character_set()
+    {
+        long digest = ZooKeeperDigest.Of([], [], new PersistedStat { Cversion = 1, Pzxid = 1 })
+            + ZooKeeperDigest.Of("/zookeeper"u8, [], default)
+            + ZooKeeperDigest.Of([(byte)'/', 0xd6, 0xd0], [], new PersistedStat(1, 1, 1000, 1000, 0, 0, 0, 0, 1)); // GBK
+        _files.WriteLog(Jute(Create(1, "/中"), 2, digest));
+        Assert.True(_files.Read().DigestVerified);
+        _files.WriteLog(Jute(Create(1, "/中"), 2, digest + 1));
+        Assert.Contains("does not match", _files.Refused().Message);
     }
 
     [Fact]

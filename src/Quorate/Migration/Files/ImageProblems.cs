@@ -1,4 +1,5 @@
 using System.Text;
+using Quorate.Hosting;
 using Quorate.Primitives.Tree;
 
 namespace Quorate.Migration.Files;
@@ -15,15 +16,17 @@ internal static class ImageProblems
         "nodes exceed the limit");
 
     /// <summary>Describes the identities in ACLs that no client can have.</summary>
+    /// <exception cref="QuorateConfigurationException">The JAAS file is invalid.</exception>
     public static IReadOnlyList<string> UnsatisfiableAcls(ZooKeeperImage image, QuorateOptions options)
     {
         if (!options.Compatibility.CheckAcls) return [];
+        var users = JaasFile.UsersOf(options.Compatibility);
         var uses = new (int Nodes, int First)[image.Acls.Count];
         for (int node = image.NodeCount - 1; node >= 0; node--) uses[image[node].Acl] = (uses[image[node].Acl].Nodes + 1, node);
         var unusable =
             from list in image.Acls.Index()
             from identity in list.Item.Select(entry => (entry.Scheme, entry.Id)).Distinct()
-            let reason = WhyUnsatisfiable(identity.Scheme, identity.Id, options)
+            let reason = WhyUnsatisfiable(identity.Scheme, identity.Id, users, AcceptsCertificates(options))
             where reason is not null
             group uses[list.Index] by (Name: Printable(identity.Scheme, identity.Id), Reason: reason);
         return Describe(
@@ -33,10 +36,11 @@ internal static class ImageProblems
             "ACL entries match no client");
     }
 
-    private static string? WhyUnsatisfiable(string scheme, string id, QuorateOptions options) => scheme switch
+    private static string? WhyUnsatisfiable(
+        string scheme, string id, IReadOnlyDictionary<string, string>? users, bool acceptsCertificates) => scheme switch
     {
-        "sasl" => options.Compatibility.JaasFile.Length == 0 ? "SASL is not configured" : null,
-        "x509" => AcceptsCertificates(options) ? null : "no port authenticates clients by certificate",
+        "sasl" => users is null ? "SASL is not configured" : users.ContainsKey(id) ? null : "the JAAS file has no such user",
+        "x509" => acceptsCertificates ? null : "no port authenticates clients by certificate",
         "world" or "digest" or "ip" =>
             AccessRules.IsSatisfiable(Encoding.UTF8.GetBytes(scheme), Encoding.UTF8.GetBytes(id), IdentitySource.Trusted)
                 ? null
@@ -45,7 +49,8 @@ internal static class ImageProblems
     };
 
     private static bool AcceptsCertificates(QuorateOptions options) =>
-        (options.SecureClientPort.Length > 0 || options.Compatibility.TlsOnClientPort) && options.TlsClients != "none";
+        (options.SecureClientPort.Length > 0 || options.Compatibility.TlsOnClientPort)
+        && options.Compatibility.X509 && options.ClientCertificateMode != ClientCertificatePolicy.None;
 
     /// <summary>Omits the ids that can be secrets: password hashes, and the ids of custom schemes.</summary>
     private static string Printable(string scheme, string id) =>

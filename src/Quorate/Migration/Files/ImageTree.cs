@@ -45,6 +45,8 @@ internal sealed class ImageTree
     /// <summary>Gets the distinct values of ephemeralOwner, including those of container and TTL nodes.</summary>
     public IEnumerable<long> Owners => _owned.Keys;
 
+    public IEnumerable<int> Nodes => Enumerable.Range(Root, _rows.Limit - Root).Where(node => node == Root || _rows[node].Parent != 0);
+
     public ref ImageRow this[int node] => ref _rows[node];
 
     public static ReadOnlySpan<byte> ParentPath(ReadOnlySpan<byte> path) =>

@@ -36,7 +36,7 @@ internal sealed class LogReplay(ImageTree tree, SnapshotExtent? snapshot, List<s
                 warnings.Add($"The last record of {log.Path}, at offset {torn}, was not completely written and is ignored.");
         }
         if (_required.Count > 0) throw _required.Peek();
-        tree.Digest.Conclude(warnings);
+        tree.Digest.Conclude(tree, warnings);
         if (snapshot is null && LastZxid > 0 && logs[0].Zxid >> 32 > 1 && !tree.Digest.IsVerified)
             throw new ZooKeeperFileException(logs[0].Path, 0, "there is no snapshot, and the logs of earlier epochs are missing", Advice);
     }

@@ -20,9 +20,11 @@ internal readonly record struct NodeDigest(bool IsCovered, uint Utf8, uint UsAsc
 /// <summary>Maintains the digest of a tree and compares it with ZooKeeper's (zookeeper-files.md §5).</summary>
 internal sealed class TreeDigest
 {
-    private long _utf8, _usAscii;
-    private int _nonAsciiPaths;
-    private bool _knowsCharacterSet;
+    /// <summary>The default character sets of JVMs before version 18 on Windows and in legacy Unix locales.</summary>
+    private static readonly int[] s_codePages =
+        [874, 932, 936, 949, 950, .. Enumerable.Range(1250, 9), 20866, .. Enumerable.Range(28591, 9), 28605, 51932, 54936];
+
+    private long _utf8, _usAscii, _lastRecorded;
     private RecordedDigest? _firstMismatch;
     private string? _explanation;
 
@@ -34,26 +36,26 @@ internal sealed class TreeDigest
     public void Remove(in ImageRow row) => Change(row, -1);
 
     /// <summary>Notes why a healthy server's digests can differ from here until the next match.</summary>
-    public void ExpectMismatch(string explanation) => _explanation = explanation;
+    public void ExpectMismatch(string explanation)
+    {
+        if (_firstMismatch is null) _explanation = explanation;
+    }
 
     public void Compare(in RecordedDigest recorded)
     {
         if (recorded.Version != ZooKeeperDigest.Version) return;
         IsVerified = recorded.Value == _utf8 || recorded.Value == _usAscii;
-        if (IsVerified)
-        {
-            (_firstMismatch, _explanation) = (null, null);
-            _knowsCharacterSet |= _nonAsciiPaths > 0;
-            return;
-        }
-        _firstMismatch ??= recorded;
-        if (_nonAsciiPaths > 0 && !_knowsCharacterSet) ExpectMismatch("its digest of non-ASCII paths depends on the JVM's character set");
+        _lastRecorded = recorded.Value;
+        if (IsVerified) (_firstMismatch, _explanation) = (null, null);
+        else _firstMismatch ??= recorded;
     }
 
     /// <summary>Reports a mismatch that lasted to the end. A digest covers the whole tree, so a later match clears earlier ones.</summary>
-    public void Conclude(List<string> warnings)
+    public void Conclude(ImageTree tree, List<string> warnings)
     {
         if (_firstMismatch is not { } first) return;
+        IsVerified = MatchesInAnotherCharacterSet(tree);
+        if (IsVerified) return;
         string reason = $"the data does not match ZooKeeper's digest from zxid 0x{first.Zxid:x} on";
         if (_explanation is null)
         {
@@ -63,16 +65,24 @@ internal sealed class TreeDigest
         warnings.Add($"In {first.File} at offset {first.Offset}, {reason}. A healthy ZooKeeper can cause this, because {_explanation}.");
     }
 
+    private bool MatchesInAnotherCharacterSet(ImageTree tree)
+    {
+        int[] nonAscii = [.. tree.Nodes.Where(node => tree[node].Digest.Utf8 != tree[node].Digest.UsAscii)];
+        long ofAscii = _utf8 - nonAscii.Sum(node => ZooKeeperDigest.Finish(tree[node].Digest.Utf8, tree[node].Stat));
+        return nonAscii.Length > 0 && s_codePages.Select(EncodingOf).Any(encoding => _lastRecorded - ofAscii
+            == nonAscii.Sum(node => ZooKeeperDigest.Of(encoding.GetBytes(tree.PathOf(node)), tree.DataOf(node), tree[node].Stat)));
+    }
+
+    private static Encoding EncodingOf(int codePage) =>
+        CodePagesEncodingProvider.Instance.GetEncoding(codePage, EncoderFallback.ReplacementFallback, DecoderFallback.ReplacementFallback)
+        ?? Encoding.GetEncoding(codePage, EncoderFallback.ReplacementFallback, DecoderFallback.ReplacementFallback);
+
     private void Change(in ImageRow row, int sign)
     {
         if (!row.Digest.IsCovered) return;
         long digest = ZooKeeperDigest.Finish(row.Digest.Utf8, row.Stat);
         _utf8 += sign * digest;
-        if (row.Digest.UsAscii != row.Digest.Utf8)
-        {
-            digest = ZooKeeperDigest.Finish(row.Digest.UsAscii, row.Stat);
-            _nonAsciiPaths += sign;
-        }
+        if (row.Digest.UsAscii != row.Digest.Utf8) digest = ZooKeeperDigest.Finish(row.Digest.UsAscii, row.Stat);
         _usAscii += sign * digest;
     }
 }
