@@ -13,7 +13,7 @@ internal static class CommandHelp
         ("Data", ["list", "delete", "lock", "holder", "map", "counter", "queue", "gossip", "publish", "subscribe", "ring",
             "export", "load", "shell"]),
         ("Operate", ["status", "members", "groups", "sessions", "break", "transfer-leadership", "user", "keys",
-            "backup", "restore", "recover"]),
+            "backup", "restore", "recover", "import"]),
         ("Test", ["bench", "sim", "explore", "chaos", "replay"]),
     ];
 

@@ -30,6 +30,7 @@ internal static class Examples
         "quorate export" =>
             ["quorate export prices.jsonl --map prices", "quorate export orders.jsonl --group orders", "quorate export - --path /app"],
         "quorate load" => ["quorate load prices.jsonl --map prices-copy", "quorate load orders.jsonl --group orders2 --replace"],
+        "quorate import" => ["quorate import --zoo-cfg /etc/zookeeper/conf/zoo.cfg --dry-run"],
         "quorate shell" =>
         [
             "quorate shell --servers 10.0.0.1:2181", "printf 'map put settings color blue\\nmap list settings\\n' | quorate shell",

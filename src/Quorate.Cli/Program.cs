@@ -45,7 +45,7 @@ internal static class Program
                 QueueCommand.Create(), MessageCommands.Publish(), MessageCommands.Subscribe(),
                 ShellCommand.Create(), Backup.BackupCommand.Create(),
                 SessionsCommand.Create(), BreakCommand.Create(),
-                RestoreCommand.Create(),
+                RestoreCommand.Create(), Import.ImportCommand.Create(),
                 RingCommand.Create(), KeysCommand.Create(), UserCommand.Create(), SettingsCommand.Create(), TransferCommand.Create(), RecoverCommand.Create(), BenchCommand.Create(),
                 SimCommand.Create(), ExploreCommand.Create(), ChaosCommand.Create(), ReplayCommand.Create(),
         };

@@ -92,7 +92,7 @@ internal sealed class NewDirectory
     private static long Megabytes(long bytes) => (bytes + 999_999) / 1_000_000;
 
     /// <summary>Returns the free space of the file system that contains, or will contain, the directory.</summary>
-    private long? FreeBytes()
+    public long? FreeBytes()
     {
         string? at = _data;
         while (at is not null && !Directory.Exists(at)) at = Path.GetDirectoryName(at);

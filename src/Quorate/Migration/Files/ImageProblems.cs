@@ -1,6 +1,7 @@
 using System.Text;
 using Quorate.Hosting;
 using Quorate.Primitives.Tree;
+using Quorate.Wire.Tls;
 
 namespace Quorate.Migration.Files;
 
