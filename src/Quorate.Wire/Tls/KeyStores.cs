@@ -21,7 +21,7 @@ internal static class KeyStores
         var trusted = new X509Certificate2Collection(all);
         foreach (var issuer in all.Where(static c => c.HasPrivateKey).Distinct().SelectMany(own => IssuersOf(own, all)))
             if (trusted.Contains(issuer)) trusted.Remove(issuer);
-        ignored.AddRange(all.Except(trusted).ToArray());
+        ignored.AddRange(all.Except(trusted).Where(c => !IssuersOf(c, all).Any(trusted.Contains)).ToArray());
         return trusted;
     }
 

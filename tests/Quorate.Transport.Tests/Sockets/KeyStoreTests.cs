@@ -30,6 +30,10 @@ public sealed class KeyStoreTests : IDisposable
     public void The_chain_of_a_key_entry_is_not_trusted(string store, string trusted) => Assert.Equal(trusted.Split(' '),
         TlsIdentity.Read(Files(store, store)).Authorities!.Select(c => c.Subject).Order(StringComparer.Ordinal));
 
+    [Theory, InlineData("chain.p12", 2), InlineData("both.p12", 0)]
+    public void Only_authorities_without_a_trusted_issuer_are_reported(string store, int ignored) =>
+        Assert.Equal(ignored, TlsIdentity.Read(Files(store, store)).IgnoredAuthorities.Count);
+
     [Theory, InlineData("root.jks"), InlineData("open.p12")]
     public void An_unencrypted_trust_store_needs_no_password(string store) =>
         Assert.Single(TlsIdentity.Read(new TlsFiles("", Authority: Store(store))).Authorities!);
