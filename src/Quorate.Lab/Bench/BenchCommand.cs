@@ -37,6 +37,7 @@ internal static class BenchCommand
             FailoverCommand.Create(), ProtocolsCommand.Create(), ClientCommand.Create(), GroupsBenchCommand.Create(),
             MemoryCommand.Create(), MembersBench.Create(), MessagesBench.Create(), PartitionBench.Create(), ScaleCommand.Create(),
             BackupBench.Create(),
+            ImportBench.Create(),
         };
         var tls = new TlsFlags(command);
         command.SetAction(parsed => Interrupt.Run(async cancelled =>

@@ -45,6 +45,8 @@ internal sealed class ZooKeeperEnsemble : Ensemble
 
     public override bool IsQuorate => false;
 
+    public static string ClassPath => string.Join(':', s_jars.Select(j => "/usr/share/java/" + j + ".jar").Where(File.Exists));
+
     /// <summary>Returns the missing prerequisite, or null.</summary>
     public static string? Missing() =>
         !File.Exists("/usr/bin/java") ? "needs java (Debian package default-jre-headless)" : !File.Exists("/usr/share/java/zookeeper.jar") ? "needs ZooKeeper (Debian package zookeeper)" : null;
@@ -59,8 +61,7 @@ internal sealed class ZooKeeperEnsemble : Ensemble
         for (int to = 0; to < Count; to++)
             text.Append(CultureInfo.InvariantCulture, $"server.{to + 1}=127.0.0.1:{(to == index ? OwnPort(0, to) : ProxiedPort(0, index, to))}:{(to == index ? OwnPort(1, to) : ProxiedPort(1, index, to))}\n");
         File.WriteAllText(file, text.ToString());
-        string classes = string.Join(':', s_jars.Select(j => "/usr/share/java/" + j + ".jar").Where(File.Exists));
-        return ["/usr/bin/java", "-Xmx512m", "-cp", classes, "-Dzookeeper.admin.enableServer=false", "org.apache.zookeeper.server.quorum.QuorumPeerMain", file];
+        return ["/usr/bin/java", "-Xmx512m", "-cp", ClassPath, "-Dzookeeper.admin.enableServer=false", "org.apache.zookeeper.server.quorum.QuorumPeerMain", file];
     }
 
     // The client ports are followed by each server's quorum and election ports, then by one row of proxy ports per server and kind.
