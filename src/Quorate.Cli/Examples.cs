@@ -28,7 +28,10 @@ internal static class Examples
         "quorate sessions end" => ["quorate sessions end 0x100000000000005@0"],
         "quorate break" => ["quorate break lock deploy", "quorate break election billing --token 4294967301 --yes"],
         "quorate export" =>
-            ["quorate export prices.jsonl --map prices", "quorate export orders.jsonl --group orders", "quorate export - --path /app"],
+        [
+            "quorate export prices.jsonl --map prices", "quorate export orders.jsonl --group orders", "quorate export - --path /app",
+            "quorate export --zookeeper-dir /var/lib/zookeeper --zoo-cfg zoo.cfg",
+        ],
         "quorate load" => ["quorate load prices.jsonl --map prices-copy", "quorate load orders.jsonl --group orders2 --replace"],
         "quorate import" => ["quorate import --zoo-cfg /etc/zookeeper/conf/zoo.cfg --dry-run"],
         "quorate shell" =>
@@ -45,6 +48,7 @@ internal static class Examples
             "quorate backup cluster.qbak --servers 10.0.0.1:2181", "quorate backup - --user admin | gpg --encrypt -r ops > cluster.gpg",
         ],
         "quorate bench backup" => ["quorate bench backup", "quorate bench backup --entries 100000 --partitions 256"],
+        "quorate bench import" => ["quorate bench import", "quorate bench import --nodes 100000 --members 1"],
         "quorate bench messages" => ["quorate bench messages", "quorate bench messages --clients 1000"],
         "quorate bench members" => ["quorate bench members", "quorate bench members --clients 1000"],
         "quorate groups" => ["quorate groups", "quorate groups create orders --partitions 8", "quorate map list stock --group orders"],

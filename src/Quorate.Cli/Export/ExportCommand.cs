@@ -10,8 +10,12 @@ namespace Quorate.Cli.Export;
 /// <summary>Implements <c>quorate export</c> (docs/export.md).</summary>
 internal sealed class ExportCommand
 {
-    private readonly Argument<string> _file = new("FILE") { Description = "File to write, or - for standard output" };
-    private readonly Command _command = new("export", "Write a map, a group or a ZooKeeper subtree to a JSON Lines file");
+    private readonly Argument<string?> _file = new("FILE")
+    {
+        Description = "File to write, or - for standard output", Arity = ArgumentArity.ZeroOrOne,
+    };
+
+    private readonly Command _command = new("export", "Write data to a JSON Lines file, or to a ZooKeeper data directory");
     private readonly DataSelection _source;
     private readonly ClientCommandOptions _client;
 
@@ -20,16 +24,19 @@ internal sealed class ExportCommand
         _command.Arguments.Add(_file);
         _source = new(_command, "Map to export", "Group to export, or the group of the map", "ZooKeeper subtree to export");
         _client = new(_command);
-        _command.SetAction(parsed => Interrupt.Run(interrupted => RunAsync(parsed, interrupted)));
+        var directory = new DirectoryExport(_command, _client);
+        _command.SetAction(parsed => Interrupt.Run(interrupted => directory.IsRequested(parsed, parsed.GetValue(_file))
+            ? directory.RunAsync(parsed, interrupted) : RunAsync(parsed, interrupted)));
     }
 
     public static Command Create() => new ExportCommand()._command;
 
     private async Task<int> RunAsync(ParseResult parsed, CancellationToken interrupted)
     {
+        string name = parsed.GetValue(_file)
+            ?? throw new CommandException("specify FILE, or --zookeeper-dir DIR (see: quorate export --help)");
         if (_source.Of(parsed) is (null, null, null))
             throw new CommandException("specify what to export: --map NAME, --group NAME or --path PATH");
-        string name = parsed.GetValue(_file)!;
         if (name.Length == 0 || Path.GetDirectoryName(Path.GetFullPath(name)) is "/dev" or "/dev/fd")
             throw new CommandException("FILE: must be the name of a regular file, or - for standard output");
         try

@@ -1,0 +1,93 @@
+using System.Text.Json;
+using Quorate.Cli.Data;
+using Quorate.Migration.Export;
+using Quorate.Primitives;
+using Quorate.Typed;
+using Quorate.Wire;
+
+namespace Quorate.Cli.Export;
+
+/// <summary>Describes an exported ZooKeeper directory, what it lacks, and the settings that ZooKeeper needs for it.</summary>
+internal sealed class DirectoryExportReport(ExportSource source, TreeExport tree, CompatibilityOptions zooCfg, string folder)
+{
+    private readonly (long Entries, long Bytes) _typed = OfflineRows.Measure(source.Machine.Store);
+
+    private readonly string[] _groups =
+        [.. new CatalogView(source.Machine.Store).Groups.Where(static g => g.State != GroupState.Leaving).Select(static g => g.Name)];
+
+    private readonly ServerLine[] _servers = source.Configuration.Members is [{ Server: null }] ? []
+        : [.. source.Configuration.Members.Select(ServerLine.Of).OrderBy(static line => line.Id)];
+
+    /// <summary>Gets the content of <c>myid</c>, or null for a standalone server and for a backup.</summary>
+    public long? ServerId =>
+        _servers.Length > 0 && source.Self is { } self && source.Configuration.Find(self) is { } member ? ServerLine.Of(member).Id : null;
+
+    private int SessionCount => tree.Sessions.Timeouts.Count;
+
+    public void Show(bool isJson)
+    {
+        string[] warnings = [.. Warnings()];
+        foreach (string warning in warnings) Console.Error.WriteLine($"warning: {warning}");
+        if (isJson)
+        {
+            DataOutput.WriteLine(json => Write(json, warnings));
+            return;
+        }
+        Console.WriteLine($"exported {source.Machine.Tree.NodeCount} znodes at zxid 0x{source.Position.Zxid:x} to {folder}");
+        Console.WriteLine($"sessions: {tree.Sessions.Resumable} can reconnect, {SessionCount - tree.Sessions.Resumable} will expire");
+        Console.WriteLine($"Only the user {Environment.UserName} can read the files. Change their owner if ZooKeeper runs as another one.");
+        if (zooCfg.DataDir.Length == 0) Console.WriteLine("If ZooKeeper has a separate dataLogDir, move its version-2 away.");
+        if (source.Self is not null && _servers.Length > 1)
+            Console.WriteLine("Export every member on its own server. Then start the ZooKeeper servers in any order.");
+    }
+
+    public IEnumerable<string> Warnings()
+    {
+        foreach (string warning in source.Warnings) yield return warning;
+        if (tree.TtlNodes > 0)
+            yield return $"ZooKeeper needs extendedTypesEnabled=true. Otherwise, it deletes the TTL nodes ({tree.TtlNodes}) when it starts";
+        if (tree.MaxBuffer > TreeExport.DefaultMaxBuffer)
+            yield return $"ZooKeeper needs -Djute.maxbuffer={tree.MaxBuffer} or more on every server, for the largest znode or session";
+        if (tree.UsesScheme("key")) yield return "ACL entries of the scheme 'key' match no client of ZooKeeper";
+        if (_typed.Bytes > 0)
+            yield return $"ZooKeeper cannot hold maps, locks and other primitives, so they are not exported (entries: {_typed.Entries})";
+        if (_groups.Length > 0) yield return $"ZooKeeper cannot hold groups, so these are not exported: {string.Join(", ", _groups)}";
+        if (source.Sessions.HoldBack is not null)
+            yield return "the cluster was still waiting after a recovery. Wait for the longest session timeout before you start ZooKeeper";
+        if (zooCfg.DataDir.Length > 0 && !MatchesZooCfg())
+        {
+            yield return "the members differ from the servers in zoo.cfg, so ZooKeeper could elect a server that lacks writes. Configure "
+                + $"these servers before you start it, and replace any port 0: {string.Join(' ', _servers.AsEnumerable())}";
+        }
+    }
+
+    private bool MatchesZooCfg() => (_servers.Length <= 1 && zooCfg.Servers.Count <= 1)
+        || (_servers.Length == zooCfg.Servers.Count && _servers.All(member => zooCfg.Servers.Any(line => Matches(member, line))));
+
+    // A server's own line may have a wildcard address.
+    private bool Matches(ServerLine member, ServerLine line) =>
+        (member.Id, member.IsObserver, member.QuorumPort) == (line.Id, line.IsObserver, line.QuorumPort)
+        && (line.Id == zooCfg.ServerId || string.Equals(member.Host, line.Host, StringComparison.OrdinalIgnoreCase));
+
+    private void Write(Utf8JsonWriter json, string[] warnings)
+    {
+        json.WriteString("directory", folder);
+        json.WriteString("zxid", $"0x{source.Position.Zxid:x}");
+        json.WriteNumber("znodes", source.Machine.Tree.NodeCount);
+        json.WriteNumber("sessions", SessionCount);
+        json.WriteNumber("resumableSessions", tree.Sessions.Resumable);
+        json.WriteNumber("ttlNodes", tree.TtlNodes);
+        json.WriteNumber("juteMaxBuffer", tree.MaxBuffer);
+        json.WriteNumber("skippedEntries", _typed.Entries);
+        WriteArray(json, "skippedGroups", _groups);
+        WriteArray(json, "servers", _servers.Select(static line => line.ToString()));
+        WriteArray(json, "warnings", warnings);
+    }
+
+    private static void WriteArray(Utf8JsonWriter json, string name, IEnumerable<string> values)
+    {
+        json.WriteStartArray(name);
+        foreach (string value in values) json.WriteStringValue(value);
+        json.WriteEndArray();
+    }
+}

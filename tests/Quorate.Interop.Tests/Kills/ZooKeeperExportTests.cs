@@ -1,0 +1,100 @@
+using Quorate.Interop.Tests.Ground;
+using Quorate.Interop.Tests.Wire;
+
+namespace Quorate.Interop.Tests.Kills;
+
+/// <summary>Starts a real ZooKeeper from the directories of killed members.</summary>
+[Trait("Tier", "Slow")]
+public sealed class ZooKeeperExportTests
+{
+    private const int Ephemeral = 1, Sequential = 2, Container = 4, WithTtl = 5;
+
+    [InteropFact(Needs.Quorate | Needs.ZooKeeper)]
+    public void A_standalone_server_shows_every_field_and_continues_the_counters()
+    {
+        using var ours = Ensemble.Start(zookeeper: false, 1);
+        using var theirs = Ensemble.Make(zookeeper: true, 1, new Setting { SweepMs = 100 });
+        using var before = new RawSession(ours[0].Port, 40_000);
+        Create(before, "/app");
+        before.Must(Op.SetData, Op.SetDataBody("/", [1, 2], -1));
+        before.Must(Op.SetAcl, Op.SetAclBody("/app", [.. Acl.Open, new(1, "ip", "10.0.0.0/8"), new(3, "digest", Setting.SuperDigest)], 0));
+        before.Must(Op.Delete, Op.PathVersion(Create(before, "/app/n", Sequential), -1));
+        before.Must(Op.CreateContainer, Op.CreateBody("/app/box", [], Acl.Open, Container));
+        before.Must(Op.CreateTtl, Op.CreateTtlBody("/app/ttl", [3], Acl.Open, WithTtl, 3_600_000));
+        Create(before, "/app/box/lock", Ephemeral);
+        Create(before, "/zookeeper/quota/app");
+        before.Must(Op.Create, Op.CreateBody("/zookeeper/quota/app/zookeeper_limits", "count=9,bytes=-1"u8.ToArray(), Acl.Open, 0));
+        Create(before, "/zookeeper/quota/app/zookeeper_stats");
+        var expected = Dump(before, "/");
+        ours[0].Kill();
+
+        Assert.Contains("extendedTypesEnabled=true", Export(ours[0], theirs[0]));
+        Start(theirs[0]);
+        using var after = new RawSession(theirs[0].Port, lastZxid: before.LastZxid);
+        Assert.Equal(expected, Dump(after, "/"));
+        Assert.Equal("/app/n0000000003", Create(after, "/app/n", Sequential));
+        Assert.Contains("zk_digest_mismatches_count\t0", theirs[0].Word("mntr"));
+        after.Must(Op.Delete, Op.PathVersion("/app/box/lock", -1));
+        Assert.True(SpinWait.SpinUntil(() => after.Call(Op.Exists, Op.PathWatch("/app/box", false)).Err != 0, 30_000));
+    }
+
+    [InteropTheory(Needs.Quorate | Needs.ZooKeeper)]
+    [InlineData("raft")]
+    [InlineData("zab")]
+    public void An_ensemble_keeps_all_acknowledged_writes_if_the_most_advanced_server_starts_last(string protocol)
+    {
+        using var ours = Ensemble.Start(zookeeper: false, 3, new Setting { Protocol = protocol });
+        using var theirs = Ensemble.Make(zookeeper: true, 3);
+        var leader = ours.Leader();
+        var (current, behind) = (ours.Members.First(m => m != leader), ours.Members.Last(m => m != leader)); // a higher id wins a tie
+        using var before = new RawSession(leader.Port);
+        Create(before, "/app");
+        behind.WaitUntilItHas(before.LastZxid);
+        behind.Kill();
+        for (int i = 0; i < 20; i++) Create(before, "/app/n", Sequential);
+        var expected = Dump(before, "/app");
+        current.Pause();
+        before.Connection.Send(RawConnection.Request(1000, Op.Create, Op.CreateBody("/unacknowledged", [], Acl.Open, 0)));
+        Thread.Sleep(300); // lets the leader store the write; the assertions also hold if it does not
+        leader.Kill();
+        current.Kill();
+
+        foreach (var member in ours.Members) Export(member, theirs[member.Id - 1]);
+        Start(theirs[behind.Id - 1], theirs[current.Id - 1]);
+        using var first = new RawSession(theirs.Leader().Port, 40_000, lastZxid: before.LastZxid);
+        Assert.Equal(expected, Dump(first, "/app"));
+        Assert.Equal("/app/n0000000020", Create(first, "/app/n", Sequential));
+        Start(theirs[leader.Id - 1]);
+        foreach (var server in theirs.Members)
+        {
+            using var after = new RawSession(server.Port, lastZxid: before.LastZxid);
+            Assert.Equal(Dump(first, "/"), Dump(after, "/"));
+        }
+    }
+
+    private static string Create(RawSession session, string path, int flags = 0) =>
+        new JuteReader(session.Must(Op.Create, Op.CreateBody(path, null, Acl.Open, flags)).Body).String()!;
+
+    private static void Start(params Member[] servers)
+    {
+        foreach (var server in servers) server.Start();
+        foreach (var server in servers) server.WaitUntilServing(60);
+    }
+
+    private static string Export(Member from, Member to)
+    {
+        var (code, _, warnings) = Child.Run(Path.Combine(from.Directory, "export"),
+            [Mode.Quorate, "export", "--data", ((QuorateMember)from).Data, "--zookeeper-dir", Path.Combine(to.Directory, "data")], 120);
+        Assert.True(code == 0, warnings);
+        return warnings;
+    }
+
+    private static List<string> Dump(RawSession session, string path)
+    {
+        if (path == "/zookeeper/config") return [];
+        byte[] read = Op.PathWatch(path, false);
+        byte[] fields = [.. session.Must(Op.GetData, read).Body, .. session.Must(Op.GetAcl, Op.JustPath(path)).Body];
+        var children = new JuteReader(session.Must(Op.GetChildren, read).Body).Strings().Order(StringComparer.Ordinal);
+        return [$"{path} {Convert.ToHexString(fields)}", .. children.SelectMany(name => Dump(session, $"{path.TrimEnd('/')}/{name}"))];
+    }
+}
