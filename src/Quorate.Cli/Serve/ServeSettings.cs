@@ -40,9 +40,6 @@ internal static class ServeSettings
             if (conflict is not null) reader.Add($"{image.MountedFile ?? ImageVariables.Origin}: ignored, because {conflict}");
             if (zooCfg is "") reader.Add($"{EnvironmentSettings.ZooCfg} is empty, so it is ignored");
             zoo?.Conclude(reader);
-            if (zoo is null && options.Compatibility.Import)
-                throw new CommandException("--import: there is no ZooKeeper configuration to import from; add --zoo-cfg FILE");
-
             // Otherwise the HTTP port would bypass the permissions of the client port.
             bool isProtected = options.Users.Length > 0 || !Hosting.AuthenticationSettings.IsHttpOpen(options);
             if (isProtected && !reader.IsGiven("httpChanges")) options.HttpChanges = "operator";
@@ -52,8 +49,10 @@ internal static class ServeSettings
                 if (!reader.IsGiven("protocol")) options.Protocol = protocol;
             }
             reader.Finish();
-            string?[] problems = [.. zoo?.Zoo.Problems ?? [], reader.FindError(name => zoo?.Zoo.SourceOf(name))];
-            return new LoadedSettings(options, zoo?.Zoo, [.. problems.OfType<string>()]);
+            List<string> problems = [.. zoo?.Zoo.Problems ?? []];
+            bool isPortReported = problems.Count > 0 && options is { ZooKeeper: "none", SecureClientPort: "" };
+            if (!isPortReported && reader.FindError(name => zoo?.Zoo.SourceOf(name)) is { } wrong) problems.Add(wrong);
+            return new LoadedSettings(options, zoo?.Zoo, problems);
         }
         catch (QuorateConfigurationException error)
         {

@@ -1,7 +1,11 @@
 using Quorate.Commands;
 using Quorate.Hosting;
+using Quorate.Migration.Files;
+using Quorate.Migration.Import;
 using Quorate.Runtime;
 using Quorate.Runtime.Membership;
+using Quorate.Storage;
+using Quorate.Storage.FileSystem;
 using Quorate.Wire.Tls;
 
 namespace Quorate.Cli.Serve;
@@ -35,6 +39,27 @@ internal sealed class SettingFiles : IEventLog
         if (folder is not null && !AuditLog.IsInDataDirectory(options) && !Directory.Exists(folder))
             throw new CommandException($"auditLog: the directory {folder} does not exist: create it, or name another file");
         return notes._warnings;
+    }
+
+    /// <summary>
+    /// Compares the data directory with ZooKeeper's. Returns a warning if a start needs <c>--import</c>, and throws
+    /// <see cref="CommandException"/> if it would be refused for another reason.
+    /// </summary>
+    public static IReadOnlyList<string> CheckImport(QuorateOptions options)
+    {
+        var zoo = options.Compatibility;
+        try
+        {
+            if (!zoo.Import && !ZooCfg.DirectoryKeys.IsInUse(options.Data) && ZooKeeperPosition.Exists(zoo.DataDir, zoo.DataLogDir))
+                return [$"{zoo.DataDir} contains ZooKeeper's data, so `quorate serve` starts only with --import"];
+            using var disk = new FileDisk(static () => { });
+            _ = new ImportStart(disk, options, new SettingFiles()).IsDue(CancellationToken.None);
+            return [];
+        }
+        catch (Exception refusal) when (refusal is StorageRefusal or DiskException or ZooKeeperFileException)
+        {
+            throw new CommandException(refusal.Message);
+        }
     }
 
     /// <summary>Returns the files of the certificate for HTTPS. Throws <see cref="CommandException"/> if none is named.</summary>

@@ -16,12 +16,13 @@ internal static class SettingsCommand
         {
             Description = "Show only settings whose name or description contains this word", Arity = ArgumentArity.ZeroOrOne,
         };
+        var import = Flag.Switch("--import", "Check the settings as for `serve --import`; nothing is imported");
         var json = Flag.Switch("--json", "Print the result as JSON");
         var markdown = new Option<bool>("--markdown") { Description = "Print the settings table of the documentation", Hidden = true };
         var command = new Command("settings",
             "List all settings and their effective values. The values are those that `serve` would use in the current environment. "
             + "With --zoo-cfg, show how each line is understood, and exit with 2 if `serve` would refuse the configuration.")
-            { word, json, markdown };
+            { word, import, json, markdown };
         var sources = new ZooCfgOptions(command);
         command.SetAction(parsed =>
         {
@@ -30,7 +31,7 @@ internal static class SettingsCommand
                 Console.Write(Markdown());
                 return 0;
             }
-            var loaded = sources.Load(parsed, []);
+            var loaded = sources.Load(parsed, parsed.GetValue(import) ? [new GivenSetting("import", "true", import.Name)] : []);
             if (loaded.Zoo is not null || parsed.GetValue(json)) return Report(loaded, parsed.GetValue(word) ?? "", parsed.GetValue(json));
             var options = loaded.Valid();
             var warnings = sources.IsGiven(parsed) ? SettingFiles.Check(options) : [];
@@ -63,10 +64,12 @@ internal static class SettingsCommand
         var options = loaded.Options;
         List<string> problems = [.. loaded.Problems];
         List<string> warnings = [.. options.Notices.Where(static n => n.Level >= 2).Select(static n => n.Text)];
+        bool isValid = options.Check() is null;
         Action[] checks =
         [
-            () => warnings.AddRange(options.Check() is null ? SettingFiles.Check(options) : []),
+            () => warnings.AddRange(isValid ? SettingFiles.Check(options) : []),
             () => Hosting.JaasFile.UsersOf(options.Compatibility),
+            () => warnings.AddRange(isValid && options.Compatibility.DataDir.Length > 0 ? SettingFiles.CheckImport(options) : []),
         ];
         foreach (var check in checks)
         {

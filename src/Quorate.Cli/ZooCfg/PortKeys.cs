@@ -14,9 +14,9 @@ internal static class PortKeys
                 zoo["clientPort"]!.Refuse($"{given} differs from the client address {listed} of server.{own.Id}; remove one of them");
             client = IsWildcard(listed) ? client ?? listed : listed;
         }
-        zoo.Set("zookeeper", client?.ToString() ?? "none", "clientPort", "clientPortAddress");
+        zoo.Set("zookeeper", client is { } plain ? InFamilyOf(own, plain) : "none", "clientPort", "clientPortAddress");
         if (AddressOf(zoo, "secureClientPortAddress", "secureClientPort") is { } secure)
-            zoo.Set("secureClientPort", secure, "secureClientPort", "secureClientPortAddress");
+            zoo.Set("secureClientPort", InFamilyOf(own, secure), "secureClientPort", "secureClientPortAddress");
         // Quorate's own API is new to this deployment: it must neither be open to others nor take a port that is in use.
         zoo.Set("http", "127.0.0.1:0");
         zoo.Set("httpChanges", "operator");
@@ -36,6 +36,10 @@ internal static class PortKeys
         higher.Add($"the AdminServer is disabled, because 'http' uses its port {admin.Port}; change http or admin.serverPort");
         options.Compatibility.AdminServer = "";
     }
+
+    /// <summary>Chooses the wildcard of the server's own address family. In Java, 0.0.0.0 includes IPv6.</summary>
+    private static Address InFamilyOf(ServerLine? own, Address address) =>
+        address.Host == AllInterfaces && own?.Host.Contains(':', StringComparison.Ordinal) == true ? address with { Host = "::" } : address;
 
     private static bool IsWildcard(Address address) => address.Host is AllInterfaces or "::";
 

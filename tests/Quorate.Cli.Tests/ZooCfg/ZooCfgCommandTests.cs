@@ -22,6 +22,15 @@ public class ZooCfgCommandTests : ZooCfgFixture
     }
 
     [Fact]
+    public void Settings_reports_that_an_import_is_needed()
+    {
+        Write("d/version-2/snapshot.0", "");
+        Assert.Contains("only with --import", Assert.Single(Serve.SettingFiles.CheckImport(Load(Basic).Valid())), StringComparison.Ordinal);
+        Assert.Empty(Serve.SettingFiles.CheckImport(Load(Basic, "import=true").Valid()));
+        Assert.False(Directory.Exists(Expand("~/d/quorate")));
+    }
+
+    [Fact]
     public void A_member_starts_from_the_file_and_status_finds_it()
     {
         string path = Write("zoo.cfg",
@@ -33,6 +42,7 @@ public class ZooCfgCommandTests : ZooCfgFixture
         Assert.True(status.Code == 0, status.Error);
         Assert.Equal(2, member.Out.Split("initLimit").Length);
         Assert.True(File.Exists(Expand("~/d/quorate/audit.log")));
+        Assert.Contains("did not import", Command.Run("settings", "--zoo-cfg", path, "--import").Error, StringComparison.Ordinal);
         member.Signal(15);
         Assert.Equal(0, member.WaitForEnd(30));
     }

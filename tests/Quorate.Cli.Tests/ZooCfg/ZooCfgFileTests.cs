@@ -103,6 +103,7 @@ public class ZooCfgFileTests : ZooCfgFixture
     [InlineData("4lw.commands.whitelist=", "4lw.commands.whitelist=srvr")]
     [InlineData("4lw.commands.whitelist=ruok, stat # or *", "4lw.commands.whitelist=ruok")]
     [InlineData("superUser=a\nsuperUser.1=b\nsuperUser.2=c,d", "saslSuperUsers=a,b")]
+    [InlineData("server.1=[::1]:1:2;2181\nserver.2=[::1]:3:4", "zookeeper=[::]:2181")]
     [InlineData("clientPortAddress=::1\nclientPort=65535", "zookeeper=[::1]:65535")]
     [InlineData(Three + "group.1=1:2:3\nquorumListenOnAllIPs=true", "quorums=majority protocol=raft peer=0.0.0.0:2888")]
     [InlineData(Three + "server.4=d:1:2:observer\ngroup.1=1:2\ngroup.2=3\nweight.1=2550\nweight.2=10",
@@ -128,7 +129,7 @@ public class ZooCfgFileTests : ZooCfgFixture
     public void A_server_needs_a_client_port_and_a_valid_id()
     {
         AssertSettings("zookeeper=none secureClientPort=0.0.0.0:2281", Load("dataDir=~/d\n" + Tls).Valid());
-        AssertRefused("no client port", Load("dataDir=~/d"));
+        Assert.Contains("no client port", Assert.Single(Load("dataDir=~/d").Problems), StringComparison.Ordinal);
         AssertRefused("myid", Load(Basic + Three));
         Write("d/myid", "replace this text with the server's ID");
         AssertRefused("is not a number", Load(Basic));

@@ -41,7 +41,8 @@ internal sealed class ImportStart(IDisk disk, QuorateOptions options, IEventLog 
         }
     }
 
-    private bool IsDue(CancellationToken cancellation)
+    /// <summary>Returns whether a start would import. Writes nothing.</summary>
+    public bool IsDue(CancellationToken cancellation)
     {
         var receipt = ImportReceipt.Load(disk, _data);
         bool isVersioned = Path.GetFileName(_data) == Versioned, hasZooCfg = _settings.DataDir.Length > 0;
