@@ -23,7 +23,10 @@ internal sealed class EnsembleView(Member member, DataTree tree) : IEnsemble
     {
         text = null;
         var configuration = member.Sessions.Configuration;
-        long nodeZxid = configuration.HasServerLines && Node != 0 ? NodeZxid : 0;
+
+        // The lines are known before the state is loaded. Showing them then would date the node before zxids that clients have seen.
+        if (configuration.HasServerLines && !member.Sessions.Serving) return false;
+        long nodeZxid = configuration.HasServerLines ? NodeZxid : 0;
         if (ReferenceEquals(configuration, _configuration) && member.Facts.Changes == _facts && nodeZxid == _nodeZxid) return false;
         (_configuration, _facts, _nodeZxid) = (configuration, member.Facts.Changes, nodeZxid);
         if (configuration.Members.Length > 1 || configuration.HasServerLines) text = Write(configuration);

@@ -21,6 +21,7 @@ public sealed class FormationTests
 
         e.Start(1, ListOf(1));
         var client = await e.ConnectAsync(1);
+        Assert.True(new JuteReader(client.Must(Op.Exists, Op.PathWatch(TestEnsemble.Node, false)).Body).Stat().Mzxid > 1);
         client.Must(Op.Create, Op.CreateBody("/a", [], Acl.Open, 1));
         Assert.Equal(expected, TestEnsemble.Read(client));
         Assert.True(e.HasMode(1, "observer"));
