@@ -147,7 +147,7 @@ internal sealed class FourLetterWords(ZooKeeperFrontend frontend, ISessions sess
         Line("version", frontend.Options.VersionText);
         Line("server_state", Mode);
         string peer = Mode switch { "leader" => "leading", "observer" => "observing", _ => "following" };
-        if (!sessions.Alone) Line("peer_state", peer + " - broadcast");
+        if (Mode != "standalone") Line("peer_state", peer + " - broadcast");
         Line("avg_latency", Fraction(latency.AverageMillis));
         Line("min_latency", latency.MinMillis);
         Line("max_latency", latency.MaxMillis);

@@ -128,7 +128,7 @@ internal sealed class MemberFrontends(FrontendOptions options, PartitionStateMac
             // Covers the whole replicated state, so members at the same applied index have the same digest.
             Add("state_digest", unchecked((long)StateSnapshots.DigestOf(member.Sessions)));
             Add("stale_sessions_expired", member.Sessions.ExpiredCount);
-            if (sessions.Alone) return;
+            if (Mode == "standalone") return;
             Add("quorum_size", member.Sessions.Configuration.VoterCount);
             if (Mode == "leader") AddLeaders(Add);
         }

@@ -75,6 +75,20 @@ public sealed class AdminServerTests
     }
 
     [InteropFact(Needs.Quorate)]
+    public void An_ensemble_of_one_reports_the_values_of_a_leader()
+    {
+        string directory = Directory.CreateDirectory(Path.Combine(Mode.Scratch, "ensemble-of-one")).FullName;
+        File.WriteAllText(directory + "/myid", "0");
+        File.WriteAllText(directory + "/zoo.cfg", $"dataDir={directory}\ninitLimit=5\nsyncLimit=5\nstandaloneEnabled=false\n"
+            + $"server.0=127.0.0.1:{Ports.Free()}:{Ports.Free()};127.0.0.1:{Ports.Free()}\n");
+        using var member = new Child(directory + "/run",
+            [Mode.Quorate, "serve", "--zoo-cfg", directory + "/zoo.cfg", "--set", "adminServer=" + _admin]);
+        WaitFor(() => Command("leader").Body.Contains("\"leader_id\" : 0,"), "the server leads");
+        Assert.Contains("proposal_stats last_buffer_size Number", Shape(Command("srvr").Body));
+        Assert.Contains("peer_state String", Shape(Command("mntr").Body));
+    }
+
+    [InteropFact(Needs.Quorate)]
     public void A_busy_Prometheus_port_stops_the_start()
     {
         using var busy = new TcpListener(IPEndPoint.Parse(_metrics));
