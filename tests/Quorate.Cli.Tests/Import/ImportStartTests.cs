@@ -5,6 +5,7 @@ using Quorate.Cli.Tests.Restore;
 using Quorate.Commands;
 using Quorate.Migration.Export;
 using Quorate.Migration.Import;
+using Quorate.Shell;
 using Quorate.ZooKeeper;
 
 namespace Quorate.Cli.Tests.Import;
@@ -53,7 +54,7 @@ public sealed class ImportStartTests
         using var backup = new MemoryStream();
         string own = TestMembers.ListOf(1), added = TestMembers.ListOf(2);
         SampleServer.Write(members.PathOf("1"), ImageImport.MaxEpoch << 32, sessions: []);
-        var first = members.Start(Importing(members, 1, own));
+        var first = await ImportAndRestartAsync(members, Importing(members, 1, own));
         await using (var writer = await members.ConnectAsync(first)) await SampleData.WriteAndBackUpAsync(writer, first.ZooKeeper, backup);
         await first.AddAsync(2, added[2..]);
         var second = members.Start(members.Options("2", 2, $"{own},{added}"));
@@ -64,6 +65,19 @@ public sealed class ImportStartTests
         var restored = members.Start(members.Options("restored"));
         await using var client = await members.ConnectAsync(restored);
         await SampleData.CheckAsync(client, restored.ZooKeeper);
+    }
+
+    [Fact]
+    public async Task An_operator_can_end_sessions_whose_clients_have_not_returned()
+    {
+        await using var members = new TestMembers();
+        SampleServer.Write(members.PathOf("1"));
+        var options = Importing(members);
+        options.Storage = "mapped";
+        await using var client = await members.ConnectAsync(await ImportAndRestartAsync(members, options));
+        var imported = await client.Sessions.ListAsync().Where(static session => !session.IsOwn).ToListAsync();
+        Assert.Equal(SampleServer.Sessions.Length, imported.Count);
+        foreach (var session in imported) Assert.NotNull(await client.Sessions.EndAsync(session.Id));
     }
 
     [Fact]
@@ -147,6 +161,14 @@ public sealed class ImportStartTests
         options.Compatibility.DataDir = options.Compatibility.DataLogDir = members.PathOf($"{id}");
         options.Compatibility.Import = true;
         return options;
+    }
+
+    /// <summary>Restarts without ZooKeeper's configuration, so that anonymous clients may administer the cluster.</summary>
+    private static async Task<QuorateMember> ImportAndRestartAsync(TestMembers members, QuorateOptions options)
+    {
+        await using (var member = members.Start(options)) await members.UntilAsync(() => member.IsReady);
+        (options.Compatibility.Import, options.Compatibility.DataDir) = (false, "");
+        return members.Start(options);
     }
 
     private static async Task<int> CreateOnceAsync(TestMembers members, QuorateOptions options)
