@@ -1,0 +1,107 @@
+using Quorate.Interop.Tests.Ground;
+
+namespace Quorate.Interop.Tests.Migration;
+
+/// <summary>Follows docs/migration.md, forward and back, on a real ensemble with SASL, TLS, write load and connected clients.</summary>
+public sealed class ReplacementTests : IDisposable
+{
+    private static readonly string s_sources = Path.Join(Mode.Root, "tests", "Quorate.Interop.Tests", "Migration");
+    private readonly string _root = Path.Join(Mode.Scratch, "migration-" + Guid.NewGuid());
+    private readonly List<Child> _clients = [];
+    private ReplacedServer[] _servers = [];
+
+    [InteropTheory(Needs.Quorate | Needs.ZooKeeper | Needs.Kazoo)]
+    [InlineData(Child.SigKill)]
+    [InlineData(Child.SigTerm)]
+    public void ZooKeeper_3_8_is_replaced_and_returns(int signal) => Replace(ZooKeeperMember.ClassPath, signal);
+
+    [InteropTheory(Needs.Quorate | Needs.ZooKeeper | Needs.Kazoo | Needs.SparkAndFlink)]
+    [Trait("Tier", "Full")]
+    [InlineData(Child.SigKill)]
+    [InlineData(Child.SigTerm)]
+    public void ZooKeeper_3_9_is_replaced_and_returns(int signal) => Replace(Java.ZooKeeper39, signal);
+
+    public void Dispose()
+    {
+        _clients.ForEach(static client => client.Dispose());
+        foreach (var server in _servers) server.Dispose();
+    }
+
+    private void Replace(string classPath, int signal)
+    {
+        _servers = ReplacedServer.Create(_root, classPath, 0, 1, 1001);
+        var load = new WriteLoad(_servers);
+        StartServers(quorate: false);
+        StartClients(classPath);
+        Step("start");
+        _ = _servers[0].Run(0, "settings");
+        _ = _servers[0].Run(0, "import", "--dry-run");
+
+        load.RunAndStopServers(signal);
+        var files = _servers.Select(CopyFiles).ToArray();
+        Assert.Contains("--import", _servers[0].Run(2, "serve"), StringComparison.Ordinal);
+        StartServers(quorate: true);
+        Step("forward");
+        load.AssertNothingIsLost();
+
+        load.RunAndStopServers(signal);
+        Assert.Equal(files, _servers.Select(static server => server.ReadFiles()));
+        foreach (var server in _servers)
+        {
+            server.MoveFilesAway();
+            _ = server.Run(0, "export", "--zookeeper-dir", "data");
+        }
+        StartServers(quorate: false);
+        Step("back");
+        load.AssertNothingIsLost();
+
+        _servers[0].Kill();
+        Assert.Contains("zxid", _servers[0].Run(2, "serve", "--import"), StringComparison.Ordinal);
+    }
+
+    private void StartServers(bool quorate)
+    {
+        foreach (var server in _servers)
+        {
+            server.RunsQuorate = quorate;
+            server.Start();
+        }
+        foreach (var server in _servers) server.WaitUntilServing(60);
+    }
+
+    private void StartClients(string classPath)
+    {
+        _clients.Add(new Child(Path.Join(_root, "java"),
+        [
+            .. Java.Command(classPath), .. ReplacedServer.Stores("-Dzookeeper.ssl", _root), "-Dzookeeper.client.secure=true",
+            "-Dzookeeper.clientCnxnSocket=org.apache.zookeeper.ClientCnxnSocketNetty", "-Dzookeeper.extendedTypesEnabled=true",
+            "-Dzookeeper.fips-mode=false", $"-Djava.security.auth.login.config={_root}/server.jaas", Path.Join(s_sources, "Witness.java"),
+            string.Join(',', _servers.Select(static server => "127.0.0.1:" + server.SecurePort)), .. _servers.Select(CopyOf),
+        ]));
+        string plainPorts = string.Join(',', _servers.Select(static server => server.Address));
+        _clients.Add(new Child(Path.Join(_root, "kazoo"), [Missing.Python, "-B", Path.Join(s_sources, "witness.py"), plainPorts]));
+    }
+
+    private void Step(string name)
+    {
+        foreach (var client in _clients)
+        {
+            File.WriteAllText(Path.Join(Path.GetDirectoryName(client.Out), name), "");
+            client.WaitForOutput("DONE " + name);
+        }
+    }
+
+    private static string CopyOf(ReplacedServer server) => Path.Join(server.Directory, "copy");
+
+    private static Dictionary<string, byte[]> CopyFiles(ReplacedServer server)
+    {
+        var files = server.ReadFiles();
+        foreach (var (name, bytes) in files)
+        {
+            string path = Path.Join(CopyOf(server), name);
+            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+            File.WriteAllBytes(path, bytes);
+        }
+        return files;
+    }
+}
