@@ -5,6 +5,7 @@ namespace Quorate.Interop.Tests.Migration;
 /// <summary>One zoo.cfg with SASL and TLS, on which ZooKeeper and Quorate run in turn.</summary>
 internal sealed class ReplacedServer : Member
 {
+    private const string Logger = "/usr/share/java/slf4j-api.jar:/usr/share/java/slf4j-simple.jar:";
     private static readonly string[] s_folders = ["data", "log"];
     private readonly string _classPath;
     private readonly string[] _flags;
@@ -84,5 +85,5 @@ internal sealed class ReplacedServer : Member
     protected override Child Spawn(string directory) => RunsQuorate
         ? new Child(directory, [Mode.Quorate, "serve", "--zoo-cfg", Configuration, "--import"], environment: Flags)
         : new Child(directory,
-            [.. Java.Command(_classPath), .. _flags, "org.apache.zookeeper.server.quorum.QuorumPeerMain", Configuration]);
+            [.. Java.Command(Logger + _classPath), .. _flags, "org.apache.zookeeper.server.quorum.QuorumPeerMain", Configuration]);
 }
