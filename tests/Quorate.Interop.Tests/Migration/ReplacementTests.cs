@@ -29,7 +29,7 @@ public sealed class ReplacementTests : IDisposable
 
     private void Replace(string classPath, int signal)
     {
-        _servers = ReplacedServer.Create(_root, classPath, 0, 1, 1001);
+        _servers = ReplacedServer.Create(_root, classPath, 0, 1, 200); // sessions of server 200 have negative ids
         var load = new WriteLoad(_servers);
         StartServers(quorate: false);
         StartClients(classPath);
