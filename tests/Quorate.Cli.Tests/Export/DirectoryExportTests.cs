@@ -49,6 +49,11 @@ public sealed class DirectoryExportTests
         var (early, complete) = (ZooKeeperImage.Read(live, live), ZooKeeperImage.Read(target, target));
         Assert.Equal((5, 6), (early.NodeCount, complete.NodeCount));
         Assert.True(early.Position.LastZxid > complete.Position.LastZxid);
+
+        Directory.Delete(Path.Join(target, "version-2"), recursive: true);
+        await File.AppendAllTextAsync(zooCfg, "digest.enabled=false\n");
+        Assert.Equal(0, Command.Run("export", "--zookeeper-dir", target, "--zoo-cfg", zooCfg).Code);
+        Assert.Equal((true, false), (complete.DigestVerified, ZooKeeperImage.Read(target, target).DigestVerified));
     }
 
     [Fact]

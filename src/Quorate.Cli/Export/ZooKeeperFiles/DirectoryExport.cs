@@ -52,7 +52,8 @@ internal sealed class DirectoryExport
 
     public async Task<int> RunAsync(ParseResult parsed, CancellationToken interrupted)
     {
-        var options = _zooCfg.Read(parsed, out var problems);
+        var (options, zoo, problems) = _zooCfg.Load(parsed, []);
+        bool hasDigest = !parsed.GetValue(_noDigest) && zoo?["digest.enabled"] is null or { IsTrue: true };
         // Once the directories are known, a setting that only `serve` refuses must not prevent the export.
         if (_zooCfg.IsGiven(parsed) && options.Compatibility.DataDir is "" && problems.Count > 0) throw new CommandException(problems[0]);
         var directory = new ExportDirectory(Path.GetFullPath(parsed.GetValue(_directory)!));
@@ -62,8 +63,7 @@ internal sealed class DirectoryExport
             var source = await Task.Run(() => ReadAsync(parsed, options, interrupted), interrupted).WaitAsync(interrupted);
             var tree = new TreeExport(source.Machine.Tree, new ExportedSessions(source.Sessions));
             var report = new DirectoryExportReport(source, tree, options.Compatibility, directory.Folder);
-            directory.Write(source.Position, report.ServerId,
-                file => tree.Write(file, source.Position.Zxid, !parsed.GetValue(_noDigest), interrupted));
+            directory.Write(source.Position, report.ServerId, file => tree.Write(file, source.Position.Zxid, hasDigest, interrupted));
             report.Show(_client.IsJson(parsed));
             return 0;
         }
