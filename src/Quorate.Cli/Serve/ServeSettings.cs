@@ -76,7 +76,8 @@ internal static class ServeSettings
         var own = Defaults;
         layers.Apply(own, variables);
         return own.Members.Length + own.Keys.Length > 0 ? "Quorate's own settings list the members"
-            : !layers.Apply(Defaults, chosen).IsGiven("data") && DirectoryKeys.IsInUse(own.Data) ? $"{own.Data} already contains data"
+            : layers.Apply(Defaults, chosen).IsGiven("data") ? "Quorate's own settings name the data directory"
+            : DirectoryKeys.IsInUse(own.Data) ? $"{own.Data} already contains data"
             : null;
     }
 

@@ -101,4 +101,13 @@ public class ZooCfgEnvironmentTests : ZooCfgFixture
         Variables[name] = "no";
         Load(Basic).Valid();
     }
+
+    [Fact]
+    public void Leftover_variables_do_not_reconfigure_a_member_with_its_own_data_directory()
+    {
+        Variables["ZOO_MY_ID"] = "3";
+        var loaded = LoadFile(null, "data=~/own");
+        AssertWarns("name the data directory", loaded);
+        AssertSettings("id=1 zookeeper=127.0.0.1:2181", loaded.Valid());
+    }
 }
