@@ -25,7 +25,7 @@ internal sealed class SettingFiles : IEventLog
         var notes = new SettingFiles();
         try
         {
-            _ = MemberTls.Open(options, notes);
+            MemberTls.Open(options, notes)?.CheckOwnName();
             if (options.Users.Length > 0) _ = new UsersFile(options.Users, notes, static action => action());
             _ = AuthenticationSettings.Open(options, notes);
             if (options.Keys.Length > 0) _ = KeyedIdentity.ReadGroup(options);

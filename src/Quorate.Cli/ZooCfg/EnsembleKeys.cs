@@ -25,7 +25,7 @@ internal static class EnsembleKeys
         if (zoo.Problems.Count() > problems || (mayStandAlone && servers is [] or [{ IsObserver: false }])) return own;
         compatibility.Servers = servers;
         if (servers.Count == 0) zoo["standaloneEnabled"]!.Refuse("no server is listed; add server.N lines, or remove this setting");
-        else if (ServerList.Apply(zoo.Options, onAllAddresses) is { } wrong) zoo.Refuse($"{zoo.Origin}: {wrong}");
+        else if (EnsembleSettings.Apply(zoo.Options, onAllAddresses) is { } wrong) zoo.Refuse($"{zoo.Origin}: {wrong}");
         else if (zoo.WithPrefix("group.").Concat(zoo.WithPrefix("weight.")).Any()) ApplyGroups(zoo, servers);
         return own;
     }

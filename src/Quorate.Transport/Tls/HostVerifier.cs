@@ -20,27 +20,35 @@ internal static class HostVerifier
     public static async Task VerifyAsync(SslStream stream, IPAddress address, string? host, TlsRules rules, CancellationToken timeout)
     {
         if (stream.RemoteCertificate is not X509Certificate2 certificate) return; // the handshake has decided that none is needed
+        if (await FindMismatchAsync(certificate, address, host, rules, timeout).ConfigureAwait(false) is not { } mismatch) return;
+        await stream.DisposeAsync().ConfigureAwait(false);
+        throw new TlsException($"the peer's certificate {mismatch}. "
+            + "Add the name to the certificate, or change the host name verification (docs/security.md)");
+    }
+
+    /// <summary>Completes a sentence about a certificate that is for another machine. Returns null if it names this one.</summary>
+    public static async Task<string?> FindMismatchAsync(
+        X509Certificate2 certificate, IPAddress address, string? host, TlsRules rules, CancellationToken timeout)
+    {
         string number = new IPAddress((address.IsIPv4MappedToIPv6 ? address.MapToIPv4() : address).GetAddressBytes()).ToString();
         string reason;
         try
         {
-            if (Names(certificate, number)) return;
+            if (Names(certificate, number)) return null;
             if (host is null && rules.UsesReverseDns)
             {
                 // The owner of an address chooses its reverse name, so the name counts only if it resolves back to the address.
                 var entry = await Dns.GetHostEntryAsync(number, timeout).WaitAsync(timeout).ConfigureAwait(false);
                 if (entry.AddressList.Contains(IPAddress.Parse(number))) host = entry.HostName;
             }
-            if (host is not null && Names(certificate, host)) return;
+            if (host is not null && Names(certificate, host)) return null;
             reason = "it names " + TlsErrors.Names(certificate);
         }
         catch (Exception failed) when (failed is SocketException or OperationCanceledException or CryptographicException)
         {
             reason = failed is CryptographicException ? "its names are malformed" : "that address has no name in DNS";
         }
-        await stream.DisposeAsync().ConfigureAwait(false);
-        throw new TlsException($"the peer's certificate is not for {number}{(host is null ? "" : " or " + host)}: {reason}. "
-            + "Add the name to the certificate, or change the host name verification (docs/security.md)");
+        return $"is not for {number}{(host is null ? "" : " or " + host)}: {reason}";
     }
 
     /// <summary>Determines whether a certificate names a host. The common name counts only without alternative names.</summary>

@@ -87,9 +87,9 @@ internal sealed class RestoredStore : IEventLog, IDisposable
         Store.UsesGroups = true;
         Store.UseRules(RulesLevel.V7); // older releases would ignore the seeds
         var members = settings.ParseMembers();
-        var listed = QuorumChoice.Parse(settings.Quorums, ServerList.VotersOf(settings), out _)!
+        var listed = QuorumChoice.Parse(settings.Quorums, EnsembleSettings.VotersOf(settings), out _)!
             .ApplyTo([.. members.Select(static m => new ConfiguredMember(new ReplicaId(m.Id), 0, true, m.Address))]);
-        listed = ServerAgreement.Describe(listed, ServerList.Of(settings), settings.Compatibility.ConfigVersion);
+        listed = ServerAgreement.Describe(listed, EnsembleSettings.Of(settings), settings.Compatibility.ConfigVersion);
         var formed = new BootstrapRecord(1, NewCluster.WithOnlyVoter(listed, Self, Store.Identity.Directory), protocol);
         Store.Identity.Save(formed.ClusterId, formed.Encode(), formed: true);
         return formed;

@@ -1,6 +1,6 @@
 namespace Quorate;
 
-/// <summary>The options with which a member takes the place of a ZooKeeper server. <see cref="CompatibilitySettings"/> describes them.</summary>
+/// <summary>The options with which a member replaces a ZooKeeper server. <see cref="CompatibilitySettings"/> describes them.</summary>
 internal sealed class CompatibilityOptions
 {
     public string JaasFile { get; set; } = "";

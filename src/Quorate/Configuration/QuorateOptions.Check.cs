@@ -49,7 +49,7 @@ public sealed partial class QuorateOptions
         if (Quorums != "majority" && GroupProtocol.Find(Protocol, Agreement()) is not { CountsByRule: true })
             return InvalidValue("quorums", Quorums,
                 $"'majority' when the protocol is {Protocol}; multi-paxos and zab support other quorum rules");
-        if (QuorumChoice.Parse(Quorums, ServerList.VotersOf(this), out string no) is null) return $"quorums: {Quorums}: {no}";
+        if (QuorumChoice.Parse(Quorums, EnsembleSettings.VotersOf(this), out string no) is null) return $"quorums: {Quorums}: {no}";
         if (!s_elections.Contains(Election)) return InvalidValue("election", Election, Or(s_elections));
         if (Election != "fast" && Protocol != "zab")
             return InvalidValue("election", Election, $"'fast' when the protocol is {Protocol}: only zab supports other values");

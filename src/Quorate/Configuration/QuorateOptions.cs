@@ -276,7 +276,8 @@ public sealed partial class QuorateOptions
     /// <summary>Returns the options for the protocol core.</summary>
     internal AgreementOptions Agreement() => new()
     {
-        Election = Enum.TryParse<ElectionKind>(Election, ignoreCase: true, out var kind) ? kind : ElectionKind.Fast, MaxEntryBytes = EntryBytes,
+        Election = Enum.TryParse<ElectionKind>(Election, ignoreCase: true, out var kind) ? kind : ElectionKind.Fast,
+        MaxEntryBytes = EntryBytes,
         ElectionTimeoutMicros = ElectionTimeoutMs * Instant.MicrosPerMilli, ElectionWaitMicros = ElectionWaitMs * Instant.MicrosPerMilli,
     };
 

@@ -195,8 +195,8 @@ public sealed partial class QuorateMember : IRunnable
             Groups = Options.WantedGroups(), Labels = Options.ParsedLabels(), Release = QuorateVersion.Text,
             HttpLogin = _memberLogin?.Hash ?? "", MemorySeeds = _firstStart?.MemorySeeds ?? [], Import = _runner.Import,
             Protocol = GroupProtocol.Find(Options.Protocol, agreement with { Rules = _keyedIdentity?.Group.Rules ?? new() })!,
-            Quorums = QuorumChoice.Parse(Options.Quorums, ServerList.VotersOf(Options), out _)!,
-            Servers = ServerList.Of(Options), ServersVersion = Options.Compatibility.ConfigVersion,
+            Quorums = QuorumChoice.Parse(Options.Quorums, EnsembleSettings.VotersOf(Options), out _)!,
+            Servers = EnsembleSettings.Of(Options), ServersVersion = Options.Compatibility.ConfigVersion,
             Storage = new StorageOptions
             {
                 DataDirectory = Path.GetFullPath(Options.Data), Self = self, SegmentBytes = Options.SegmentBytes,

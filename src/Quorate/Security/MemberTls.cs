@@ -52,6 +52,31 @@ internal sealed class MemberTls
     public IReadOnlyList<CertificateExpiry> Expiries =>
         [.. CertificateExpiry.Of(_certificates?.Current, _peerCertificates == _certificates ? null : _peerCertificates?.Current)];
 
+    /// <summary>
+    /// Warns if the other servers of a zoo.cfg would refuse this member's certificate for its address. ZooKeeper 3.9 checks no names by
+    /// default, so such an ensemble would otherwise fail only after it has been stopped. This method waits for DNS.
+    /// </summary>
+    public void CheckOwnName()
+    {
+        var given = _options.Compatibility;
+        if (_options.PeerTlsFiles is not { Rules.ServerName: ServerNameCheck.HostOrAddress } files || given.Servers.Count < 2
+            || given.Servers.FirstOrDefault(line => line.Id == given.ServerId) is not { Host: not ("0.0.0.0" or "::") } own) return;
+        // A member that accepts a connection knows only its address.
+        string? host = files.Rules.ChecksClientName || System.Net.IPAddress.TryParse(own.Host, out _) ? null : own.Host;
+        try
+        {
+            var mismatches = Array.ConvertAll(Endpoints.Resolve(own.Host, own.QuorumPort), at => HostVerifier.FindMismatchAsync(
+                _peerCertificates!.Current.Certificate!, at.Address, host, files.Rules, CancellationToken.None).GetAwaiter().GetResult());
+            if (mismatches.Length == 0 || mismatches.Contains(null)) return;
+            Log(2, $"the cluster will not form if the other members see this server at its listed address: {files.Certificate} "
+                + $"{mismatches[0]}. Replace the certificate, or add ssl.quorum.hostnameVerification=false at every server");
+        }
+        catch (NetworkException unknown)
+        {
+            Log(2, $"server.{own.Id}: {unknown.Message}");
+        }
+    }
+
     /// <summary>Reloads changed files. Called periodically, off the event loop.</summary>
     public void ReloadIfChanged()
     {

@@ -36,9 +36,9 @@ public sealed class ServerLineTests
         long[] ids = [0, 1, 254, 255, 509, 1001, 1002];
         Assert.Equal([254, 1, 254, 244, 236, 204, 205], ids.Select(id => (int)ServerLine.MemberIdOf(id).Value));
         var options = new QuorateOptions { Compatibility = { Servers = Lines(0, 254), ServerId = 0 } };
-        Assert.Contains("both map to member id 254", ServerList.Apply(options, false), StringComparison.Ordinal);
+        Assert.Contains("both map to member id 254", EnsembleSettings.Apply(options, false), StringComparison.Ordinal);
         options.Compatibility.Servers = Lines(0, long.MinValue, long.MaxValue);
-        Assert.Null(ServerList.Apply(options, true) ?? options.Check());
+        Assert.Null(EnsembleSettings.Apply(options, true) ?? options.Check());
         Assert.Equal((254, "0.0.0.0:1"), (options.Id, options.Peer));
     }
 

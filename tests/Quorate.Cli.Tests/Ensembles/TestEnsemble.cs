@@ -53,7 +53,7 @@ internal sealed class TestEnsemble(Action<QuorateOptions>? configure = null) : I
             SuperDigest = Quorate.ZooKeeper.ZooKeeperConnection.DigestOf("super:test"),
             Compatibility = { Servers = [.. lines.Select(line => ServerLine.Parse(line, out _)!)], ServerId = id, AllowReconfig = true },
         };
-        Assert.Null(ServerList.Apply(options, listenOnAllAddresses: false));
+        Assert.Null(EnsembleSettings.Apply(options, listenOnAllAddresses: false));
         options.Peer = $"127.0.0.1:{PortOf(id) + 1}";
         configure?.Invoke(options);
         (_members[id] = new QuorateMember(options, this)).Start();

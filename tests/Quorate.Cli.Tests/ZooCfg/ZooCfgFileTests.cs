@@ -36,8 +36,8 @@ public class ZooCfgFileTests : ZooCfgFixture
     [Fact]
     public void Roles_versions_and_Windows_paths_are_read_as_in_ZooKeeper()
     {
-        Assert.Equal([1, 2], ServerList.VotersOf(LoadFile(Sample("08")).Options));
-        Assert.Equal([1, 2, 254], ServerList.VotersOf(LoadFile(Sample("14")).Options));
+        Assert.Equal([1, 2], EnsembleSettings.VotersOf(LoadFile(Sample("08")).Options));
+        Assert.Equal([1, 2, 254], EnsembleSettings.VotersOf(LoadFile(Sample("14")).Options));
         AssertWarns("D:zookeeperdata', because a single backslash", LoadFile(Sample("12")));
         Assert.Equal(0x10000000a, LoadFile(Sample("16")).Options.Compatibility.ConfigVersion);
     }
@@ -183,5 +183,26 @@ public class ZooCfgFileTests : ZooCfgFixture
         else Assert.True(page == expected, "docs/zoo-cfg.md differs from ZooKeys.cs; run this test with QUORATE_REWRITE=1");
         Assert.All(JvmOptions.Variables.Concat(ImageVariables.Keys.Select(static k => k.Variable)),
             name => Assert.Contains($"`{name}`", page, StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("127.0.0.1", "true", false)]
+    [InlineData("127.0.0.2", "true", true)]
+    [InlineData("127.0.0.2", "false", false)]
+    public void The_check_warns_of_a_quorum_certificate_for_another_address(string host, string verifies, bool warns)
+    {
+        Write("d/myid", "1");
+        var loaded = Load(Basic + $"""
+            server.1={host}:2888:3888
+            server.2=127.0.0.3:2888:3888
+            sslQuorum=true
+            ssl.quorum.keyStore.location={InRepository("tests/KeyStores/chain.jks")}
+            ssl.quorum.keyStore.password=secret
+            ssl.quorum.trustStore.location={InRepository("tests/KeyStores/root.jks")}
+            ssl.quorum.allowReverseDnsLookup=false
+            ssl.quorum.hostnameVerification={verifies}
+            """);
+        var warnings = Quorate.Cli.Serve.SettingFiles.Check(loaded.Valid());
+        Assert.Equal(warns, warnings.Any(static warning => warning.Contains("will not form", StringComparison.Ordinal)));
     }
 }

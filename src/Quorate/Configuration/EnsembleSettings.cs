@@ -1,7 +1,7 @@
 namespace Quorate;
 
 /// <summary>Derives a member's id, member list and peer port from ZooKeeper's server lines.</summary>
-internal static class ServerList
+internal static class EnsembleSettings
 {
     /// <summary>Sets the options that follow from <see cref="CompatibilityOptions.Servers"/>. Returns an error message or null.</summary>
     /// <param name="listenOnAllAddresses">The value of ZooKeeper's <c>quorumListenOnAllIPs</c>.</param>
