@@ -29,6 +29,9 @@ public static class Arrows
     /// <summary>Other projects use only the framework, and on .NET 8 the packages that later frameworks contain.</summary>
     private static readonly string[] s_mayUsePackages = ["Quorate.Commands", "Quorate.DistributedLock"];
 
+    /// <summary>The one exception: the framework cannot read ZooKeeper's Snappy snapshots.</summary>
+    private static readonly (string Project, string Package) s_decompressor = ("Quorate", "Snappier");
+
     public static IReadOnlyList<Breach> Judge(IEnumerable<(string Project, string Xml)> projects)
     {
         var breaches = new List<Breach>();
@@ -44,7 +47,7 @@ public static class Arrows
                 if (!allowed.Contains(name)) breaches.Add(new Breach(project, "may not know " + name));
             document.Descendants("ItemGroup").Where(g => (string?)g.Attribute("Condition") == "'$(TargetFramework)' == 'net8.0'").Remove();
             if (!s_mayUsePackages.Contains(project))
-                foreach (string name in Includes(document, "PackageReference"))
+                foreach (string name in Includes(document, "PackageReference").Where(name => (project, name) != s_decompressor))
                     breaches.Add(new Breach(project, "may not use the package " + name));
         }
         return breaches;

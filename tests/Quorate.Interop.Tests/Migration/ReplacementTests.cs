@@ -63,6 +63,8 @@ public sealed class ReplacementTests : IDisposable
     {
         foreach (var server in _servers)
         {
+            // ZooKeeper exits if it has extra writes and connects during the first leader's synchronization (docs/export.md).
+            if (!quorate && server == _servers[2]) Array.ForEach(_servers[..2], static first => first.WaitUntilServing(60));
             server.RunsQuorate = quorate;
             server.Start();
         }
