@@ -39,7 +39,7 @@ internal static class JvmOptions
             if (IsOption(word)) configuration.Add(Parse(word, source));
             else RefuseIfOpaque(configuration, word, source);
         }
-        foreach (string word in shell.Unapplied.Except(inherited.Concat(final).Select(static o => o.Word)))
+        foreach (string word in shell.Candidates.Except(inherited.Concat(final).Select(static o => o.Word)))
         {
             if (IsOption(word)) configuration.AddUncertain(Parse(word, shell.SourceOf(word)!));
             else RefuseIfOpaque(configuration, word, shell.SourceOf(word)!);

@@ -30,12 +30,23 @@ internal static class PortKeys
         var options = zoo.Options;
         if (options is { ZooKeeper: "none", SecureClientPort: "" } && zoo["clientPort"] is null)
             zoo.Refuse($"{zoo.Origin}: there is no client port; set clientPort, or end this server's line with ;PORT");
-        if (Quorate.Http.HttpEndpoint.Parse(options.Http, out _) is not { Address.Port: > 0 } http
-            || Address.Parse(options.Compatibility.AdminServer, out _) is not { } admin || admin.Port != http.Address.Port
-            || !(IsWildcard(admin) || IsWildcard(http.Address) || admin.Host == http.Address.Host)) return;
+        RefuseSharedPorts(zoo);
+        if (Quorate.Http.HttpEndpoint.Parse(options.Http, out _) is not { } http
+            || Address.Parse(options.Compatibility.AdminServer, out _) is not { } admin || !Overlap(admin, http.Address)) return;
         higher.Add($"the AdminServer is disabled, because 'http' uses its port {admin.Port}; change http or admin.serverPort");
         options.Compatibility.AdminServer = "";
     }
+
+    private static void RefuseSharedPorts(ZooConfiguration zoo)
+    {
+        string[] texts = [zoo.Options.ZooKeeper, zoo.Options.SecureClientPort, zoo.Options.Compatibility.Prometheus];
+        Address[] addresses = [.. texts.Select(static text => Address.Parse(text, out _)).OfType<Address>()];
+        foreach (var shared in addresses.Where((address, index) => addresses.Take(index).Any(earlier => Overlap(earlier, address))))
+            zoo.Refuse($"{zoo.Origin}: port {shared.Port} is used twice; clientPort, secureClientPort and the metrics port must differ");
+    }
+
+    private static bool Overlap(Address first, Address second) =>
+        first.Port > 0 && first.Port == second.Port && (IsWildcard(first) || IsWildcard(second) || first.Host == second.Host);
 
     /// <summary>Chooses the wildcard of the server's own address family. In Java, 0.0.0.0 includes IPv6.</summary>
     private static Address InFamilyOf(ServerLine? own, Address address) =>

@@ -6,17 +6,17 @@ namespace Quorate.Cli.ZooCfg;
 
 /// <summary>
 /// Follows the assignments in shell scripts such as java.env. An assignment that depends on a condition is not applied, but its words
-/// are kept in <see cref="Unapplied"/>, so that no option is missed.
+/// are kept in <see cref="Candidates"/>, so that no option is missed.
 /// </summary>
 internal sealed partial class ShellVariables(Dictionary<string, string> values)
 {
     private const int MaxFiles = 32;
     private readonly Dictionary<string, string> _sources = [];
-    private readonly List<string> _unapplied = [];
+    private readonly List<string> _candidates = [];
     private int _files;
 
-    /// <summary>Gets the words of commands, of conditional assignments, and of variables that the JVM does not receive directly.</summary>
-    public IEnumerable<string> Unapplied => _unapplied.Distinct();
+    /// <summary>Gets the words of commands and assignments that could be options, whether or not they reach the JVM.</summary>
+    public IEnumerable<string> Candidates => _candidates.Distinct();
 
     public string? ValueOf(string name) => values.GetValueOrDefault(name);
 
@@ -65,10 +65,13 @@ internal sealed partial class ShellVariables(Dictionary<string, string> values)
             else if (command is "." or "source")
                 Read(ShellLexer.IsKnown(word) ? word : throw new FormatException("write the included file's full path"), isConditional);
             else if (command is "unset") Assign(word, "", source, isConditional);
+            else if (command is "read" or "mapfile" or "readarray" && !JvmOptions.IsOption(word))
+                Assign(word, ShellLexer.Computed, source, isConditional);
             else if (word is not ("then" or "else" or "do"))
             {
                 command ??= word;
-                _unapplied.AddRange(Record(Assignment().Replace(word, ""), source).Where(w => command == "eval" || JvmOptions.IsOption(w)));
+                bool mayAssign = command is "eval" or "export" or "declare" or "typeset" or "readonly" or "local";
+                _candidates.AddRange(Record(Assignment().Replace(word, ""), source).Where(w => mayAssign || JvmOptions.IsOption(w)));
             }
             hasWords = !isOperator;
         }
@@ -78,8 +81,8 @@ internal sealed partial class ShellVariables(Dictionary<string, string> values)
     {
         string[] words = Record(value, source);
         bool isForServer = JvmOptions.Variables.Contains(name);
-        if (isForServer ? isConditional : name != "CLIENT_JVMFLAGS")
-            _unapplied.AddRange(words.Where(word => isForServer || JvmOptions.IsOption(word)));
+        // What looks like a later assignment may be none, as in a here-document, so replaced options are kept too.
+        if (name != "CLIENT_JVMFLAGS") _candidates.AddRange(words.Where(word => isForServer || JvmOptions.IsOption(word)));
         if (!isConditional) values[name] = value;
         else if (!isForServer)
             values[name] = value.Contains(ShellLexer.Computed, StringComparison.Ordinal) ? ShellLexer.Computed : ShellLexer.Unset;
