@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Quorate.Backups;
 using Quorate.Cli.Data;
-using Quorate.Cli.Serve;
+using Quorate.Cli.ZooCfg;
 using Quorate.Commands;
 using Quorate.Runtime.Bootstrap;
 using Quorate.Storage;
@@ -17,10 +17,9 @@ internal static class RestoreCommand
     public static Command Create()
     {
         var file = BackupInput.Argument();
-        var data = Flag.Required<string?>("--data", "DIR", "Data directory to create; it must be missing or empty");
+        var data = Flag.Optional<string?>("--data", "DIR", "Data directory to create, missing or empty; required without a zoo.cfg");
         var id = Flag.Optional<string?>("--id", "N", "This member's ID, which must be the lowest in --members; default: 1");
         var members = Flag.Optional<string?>("--members", "ID=HOST:PORT,...", "Members of the new cluster; default: only this member");
-        var config = Flag.Optional<string?>("--config", "FILE", "JSON settings file of the member, as for `quorate serve`");
         var (above, high) = (RecoverCommand.AboveOption(), RecoverCommand.HighTokenOption());
         var lease = Flag.Optional<int>("--max-lease", "SECONDS",
             "Longest HTTP lease or session timeout of the old cluster; the new one refuses clients for at least this long");
@@ -29,14 +28,18 @@ internal static class RestoreCommand
         var command = new Command("restore", "Create a new cluster from a backup file. Run it at one member only; the others start with "
             + "empty data directories. It reads the same environment variables as `quorate serve`.")
         {
-            file, data, id, members, config, above, high, lease, raft, json,
+            file, data, id, members, above, high, lease, raft, json,
         };
+        var sources = new ZooCfgOptions(command);
         command.SetAction(parsed =>
         {
             RecoverCommand.CheckAbove(parsed.GetValue(above), parsed.GetValue(high));
             var flags = new[] { data, id, members }.Where(flag => parsed.GetValue(flag) is not null)
                 .Select(flag => new GivenSetting(flag.Name[2..], parsed.GetValue(flag)!, flag.Name));
-            var restore = new ClusterRestore(ServeSettings.Read(parsed.GetValue(config), ServeCommand.Environment(), [], flags))
+            var settings = sources.Load(parsed, flags);
+            if (settings.Zoo is null && parsed.GetValue(data) is null)
+                throw new CommandException("restore needs --data DIR or --zoo-cfg FILE");
+            var restore = new ClusterRestore(settings.Valid())
             {
                 Above = parsed.GetValue(above), MaxLeaseMillis = parsed.GetInRange(lease, 0, LongestLeaseSeconds) * 1000,
                 AsRaft = parsed.GetValue(raft),
@@ -80,12 +83,14 @@ internal static class RestoreCommand
         string protocol = restore.ProtocolFor(contents) == BootstrapRecord.Raft ? "" : " --protocol " + contents.Header.Protocol;
         string others = settings.ParseMembers().Count == 1 ? "" : "\nStart the other members with EMPTY data directories:\n"
             + $"    quorate serve --id N --data DIR --members {settings.Members}{protocol}{storage}";
+        string start = settings.Compatibility.DataDir.Length == 0 ? $"quorate serve --data {restore.Target.Data}{storage}{others}"
+            : "quorate serve --zoo-cfg FILE --import\nStart any other members in the same way, after emptying their quorate directories.";
         Console.WriteLine($"""
             Restored this backup as the new cluster {ClusterIds.Format(cluster)}:
             {BackupVerifyCommand.Describe(contents)}
 
             Make sure that no member of the old cluster is running. Then start member {settings.Id}:
-                quorate serve --data {restore.Target.Data}{storage}{others}
+                {start}
 
               - Clients are refused until old locks have timed out: for maxSessionTimeout (40 s by default), or --max-lease if longer.
               - {RecoverText.Tokens(restore.Above)}

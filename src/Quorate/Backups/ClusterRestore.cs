@@ -31,13 +31,16 @@ internal sealed class ClusterRestore(QuorateOptions settings)
     /// <summary>Checks the settings and the directory.</summary>
     public void Validate()
     {
-        var members = settings.ParseMembers();
-        int first = members.Min(static m => m.Id);
-        // Only the lowest id can propose a new cluster (storage.md §6.2), so the empty members cannot form one of their own.
+        byte[] voters = EnsembleSettings.VotersOf(settings);
+        int first = voters.Min();
+        // Only the lowest voter can propose a new cluster (storage.md §6.2), so the empty members cannot form one of their own.
         if (settings.Id != first)
             throw new StorageRefusal($"member {settings.Id} must not be restored, because each restore creates a separate cluster. "
                 + $"Restore only member {first}, which has the lowest id, and start the others with empty data directories");
-        if (members.Count > Limits.MaxVoters)
+        if (EnsembleSettings.Of(settings) is { Length: > 1 } lines && Array.Find(lines, static line => line.IsWildcard) is { } unreachable)
+            throw new StorageRefusal($"server.{unreachable.Id}: the other members cannot connect to {unreachable.Address}. Restore with "
+                + "a copy of zoo.cfg that has this server's real address");
+        if (voters.Length > Limits.MaxVoters)
             throw new StorageRefusal($"members: a new cluster has at most {Limits.MaxVoters} members. Restore with a shorter list, and "
                 + "add the others with `quorate members add`");
         if (settings.Storage == "memory") throw new StorageRefusal("storage: a restore needs the level 'disk' or 'mapped', not 'memory'");

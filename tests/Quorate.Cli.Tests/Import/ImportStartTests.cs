@@ -67,6 +67,38 @@ public sealed class ImportStartTests
         await SampleData.CheckAsync(client, restored.ZooKeeper);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_restored_ensemble_starts_with_its_usual_settings_and_keeps_its_server_ids(bool restoresWithZooCfg)
+    {
+        await using var members = new TestMembers();
+        var (backup, list) = (members.PathOf("backup"), TestMembers.ListOf(204, 254));
+        await using (var client = await members.ConnectAsync(members.Start(members.Options("old"))))
+        await using (var file = File.Create(backup)) await client.BackupAsync(file);
+        string lines = string.Concat(list.Split(',').Zip([1001, 0], static (at, id) => $"server.{id}={at[4..]}:{PortClaims.Claim(1)}\n"));
+        string Configure(string id)
+        {
+            SampleServer.Write(members.PathOf(id));
+            File.WriteAllText(members.PathOf(id + "/myid"), id);
+            File.WriteAllText(members.PathOf(id + ".cfg"),
+                $"dataDir={members.PathOf(id)}\ntickTime=100\nclientPortAddress=127.0.0.1\nclientPort={PortClaims.Claim(1)}\n{lines}");
+            return members.PathOf(id + ".cfg");
+        }
+        string[] files = [Configure("1001"), Configure("0")];
+        string[] target = restoresWithZooCfg ? ["--zoo-cfg", files[0]]
+            : ["--data", members.PathOf("1001/quorate"), "--id", "204", "--members", list];
+        Assert.Equal("", Command.Run(["restore", backup, .. target]).Error);
+        var all = Array.ConvertAll(files, file => members.Start(Quorate.Cli.Serve.ServeSettings.Read(null, [], ["import=true"], [], file)));
+        await members.UntilAsync(() => all.All(static member => member.IsReady));
+        foreach (var member in all) await member.DisposeAsync();
+
+        Directory.Delete(members.PathOf("1001/version-2"), recursive: true);
+        var export = Command.Run("export", "--zookeeper-dir", members.PathOf("back"), "--zoo-cfg", files[0]);
+        Assert.DoesNotContain("differ", export.Error, StringComparison.Ordinal);
+        Assert.Equal("1001", (await File.ReadAllTextAsync(members.PathOf("back/myid"))).Trim());
+    }
+
     [Fact]
     public async Task An_operator_can_end_sessions_whose_clients_have_not_returned()
     {

@@ -186,6 +186,19 @@ public class ZooCfgFileTests : ZooCfgFixture
     }
 
     [Theory]
+    [InlineData("a:2888:3888:observer", "Restore only member 2")]
+    [InlineData("0.0.0.0:2888:3888", "real address")]
+    public void A_restore_needs_the_lowest_voter_at_its_real_address(string own, string advice)
+    {
+        Write("d/myid", "1");
+        var restore = new Quorate.Backups.ClusterRestore(Load(Basic + Three + "server.1=" + own).Valid());
+        Assert.Contains(advice, Assert.Throws<Quorate.Storage.StorageRefusal>(restore.Validate).Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Two_listeners_cannot_share_a_port() => AssertRefused("port 2181 is used twice", Load(Basic + "secureClientPort=2181"));
+
+    [Theory]
     [InlineData("127.0.0.1", "true", false)]
     [InlineData("127.0.0.2", "true", true)]
     [InlineData("127.0.0.2", "false", false)]

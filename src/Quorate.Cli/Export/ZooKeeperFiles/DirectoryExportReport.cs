@@ -16,11 +16,10 @@ internal sealed class DirectoryExportReport(ExportSource source, TreeExport tree
         [.. new CatalogView(source.Machine.Store).Groups.Where(static g => g.State != GroupState.Leaving).Select(static g => g.Name)];
 
     private readonly ServerLine[] _servers = source.Configuration.Members is [{ Server: null }] ? []
-        : [.. source.Configuration.Members.Select(ServerLine.Of).OrderBy(static line => line.Id)];
+        : [.. source.Configuration.Members.Select(member => LineOf(member, zooCfg)).OrderBy(static line => line.Id)];
 
     /// <summary>Gets the content of <c>myid</c>, or null for a standalone server and for a backup.</summary>
-    public long? ServerId =>
-        _servers.Length > 0 && source.Self is { } self && source.Configuration.Find(self) is { } member ? ServerLine.Of(member).Id : null;
+    public long? ServerId => Array.Find(_servers, line => line.MemberId == source.Self)?.Id;
 
     private int SessionCount => tree.Sessions.Timeouts.Count;
 
@@ -60,6 +59,10 @@ internal sealed class DirectoryExportReport(ExportSource source, TreeExport tree
                 + $"these servers before you start it, and replace any port 0: {string.Join(' ', _servers.AsEnumerable())}";
         }
     }
+
+    /// <summary>A member that was restored or added without a line takes its server id and other ports from zoo.cfg.</summary>
+    private static ServerLine LineOf(ConfiguredMember member, CompatibilityOptions zooCfg) => ServerLine.Of(
+        member with { Server = member.Server ?? zooCfg.Servers.FirstOrDefault(line => line.MemberId == member.Id)?.At(member.Address) });
 
     private bool MatchesZooCfg() => (_servers.Length <= 1 && zooCfg.Servers.Count <= 1)
         || (_servers.Length == zooCfg.Servers.Count && _servers.All(member => zooCfg.Servers.Any(line => Matches(member, line))));

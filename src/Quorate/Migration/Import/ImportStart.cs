@@ -55,7 +55,7 @@ internal sealed class ImportStart(IDisk disk, QuorateOptions options, IEventLog 
             {
                 if (dataDir is not null) EnsureUnchanged(dataDir, dataLogDir!, imported, receipt, cancellation);
             }
-            else if (_settings.Import)
+            else if (_settings.Import && Backups.RestoreDirectory.MemberIn(_data) is null)
                 throw new StorageRefusal($"import: {_data} belongs to a cluster that did not import ZooKeeper's data. To continue with "
                     + "that cluster, remove --import. To import, stop all members, and move their Quorate data directories away");
             return false;
