@@ -41,6 +41,10 @@ internal sealed class DryRun(QuorateOptions options, string temporary, Func<stri
     {
         if (new NewDirectory(options.Data, options.Storage, freeIn).Validate(options.SegmentBytes) is { } unsuitable)
             _report.Problems.Add(unsuitable);
+        // ZooKeeper still has the ports, so only the hosts can be tried.
+        foreach (var (setting, text) in new[] { ("zookeeper", options.ZooKeeper), ("secureClientPort", options.SecureClientPort) })
+            if (Address.Parse(text, out _) is { } address && Doors.Listening.Validate(setting, address with { Port = 0 }) is not null)
+                _report.Warnings.Add($"{setting}: this machine cannot listen on {address.Host}, so the member cannot start here.");
         using var disk = new FileDisk(static () => { });
         StorageLevel[] levels = [StorageLevel.Disk, StorageLevel.Mapped];
         if (levels.Any(level => IdentityFile.Inspect(disk, Path.GetFullPath(options.Data), level) is { Formed: true }))

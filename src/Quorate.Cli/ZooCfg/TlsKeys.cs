@@ -75,6 +75,6 @@ internal static class TlsKeys
             zoo[prefix + "protocol"]?.Mark(ZooStatus.Overridden, $"replaced by {enabled.Name}");
             zoo.Copy(enabled.Key, settingPrefix + "Protocols");
         }
-        else if (zoo[prefix + "protocol"] is { Value: not ("TLS" or "TLSv1.3") } only) zoo.Copy(only.Key, settingPrefix + "Protocols");
+        else if (zoo[prefix + "protocol"] is { Value: not "TLS" } only) zoo.Copy(only.Key, settingPrefix + "Protocols");
     }
 }

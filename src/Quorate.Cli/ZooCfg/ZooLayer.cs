@@ -15,7 +15,13 @@ internal sealed class ZooLayer(string? file, Dictionary<string, string> environm
     {
         var lines = file is null ? _image.Lines(Zoo)
             : JavaProperties.Parse(ConfigText.Read(file, Encoding.Latin1), line => $"{file} line {line}");
-        foreach (var line in lines) Zoo.Add(line);
+        foreach (var line in lines)
+        {
+            // Any report about such a value would print the password.
+            if (line.Value.Replace(" ", "", StringComparison.Ordinal).Contains("Store.password=", StringComparison.Ordinal))
+                Zoo.Refuse($"{line.Source}: the value of {line.Name} runs into the line of a password; remove the trailing backslash");
+            else Zoo.Add(line);
+        }
         JvmOptions.Read(Zoo, environment, file is null ? _image.ScriptDirectory : Path.GetDirectoryName(Path.GetFullPath(file)));
         DirectoryKeys.Apply(Zoo);
         PortKeys.Apply(Zoo, EnsembleKeys.Apply(Zoo, _image.FallbackId(file is not null)));

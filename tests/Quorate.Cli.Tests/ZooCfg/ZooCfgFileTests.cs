@@ -196,6 +196,18 @@ public class ZooCfgFileTests : ZooCfgFixture
     }
 
     [Fact]
+    public void A_continued_line_does_not_reveal_a_password()
+    {
+        var loaded = Load(Basic + "tickTime=2000\\\nssl.keyStore.password = hunter2");
+        AssertRefused("trailing backslash", loaded);
+        Assert.DoesNotContain("hunter2", string.Concat(loaded.Zoo!.Entries.Select(static e => e.ShownValue).Concat(loaded.Problems)));
+    }
+
+    [Fact]
+    public void The_protocol_restricts_the_TLS_version() =>
+        AssertSettings("tlsProtocols=TLSv1.3", Load(Basic + "secureClientPort=2281\nssl.protocol=TLSv1.3").Options);
+
+    [Fact]
     public void Two_listeners_cannot_share_a_port() => AssertRefused("port 2181 is used twice", Load(Basic + "secureClientPort=2181"));
 
     [Theory]
