@@ -156,6 +156,9 @@ internal abstract class Connection
     /// <summary>Gets or sets the subject of the remote certificate in Java's format, or an empty string if none was presented.</summary>
     public string Subject { get; set; } = "";
 
+    /// <summary>Gets or sets whether a TLS record holds at most one length-prefixed message. Set it before the first write.</summary>
+    public bool SeparatesMessages { get; set; }
+
     public IConnectionOwner? Owner { get; set; }
 
     /// <summary>Gets the send buffer. Append to it and call <see cref="Flush"/>; it is sent once, at the end of the turn.</summary>

@@ -67,7 +67,11 @@ internal sealed class SecureConnection(SocketNetwork network, TlsPollSet side, H
         return count;
     }
 
-    protected override int Send(ReadOnlySpan<byte> bytes) => _stream!.Write(bytes);
+    protected override int Send(ReadOnlySpan<byte> bytes)
+    {
+        if (SeparatesMessages) _stream!.SeparateMessages();
+        return _stream!.Write(bytes);
+    }
 
     protected override void CloseSocket(bool orderly) => _stream?.Close(orderly);
 }

@@ -25,6 +25,7 @@ internal sealed class SecureStream
     private Task _receiving = Task.CompletedTask, _sending = Task.CompletedTask;
     private int _waiting, _wantsCapacity;
     private volatile string? _failure;
+    private volatile MessageBoundaries? _boundaries;
 
     /// <summary>Takes ownership of an authenticated stream. The callback runs on any thread when I/O may be possible.</summary>
     public SecureStream(SslStream stream, Action ready) => (_stream, _ready) = (stream, ready);
@@ -44,6 +45,9 @@ internal sealed class SecureStream
         _receiving = Task.Run(ReceiveAsync);
         _sending = Task.Run(SendAsync);
     }
+
+    /// <summary>Ends a TLS record after each length-prefixed message. Call it before the first write.</summary>
+    public void SeparateMessages() => _boundaries ??= new MessageBoundaries();
 
     /// <summary>Returns a byte count, 0 at the end of the stream, WouldBlock or Failed.</summary>
     public int Read(Span<byte> into)
@@ -135,7 +139,14 @@ internal sealed class SecureStream
             {
                 var filled = await _out.Reader.ReadAsync().ConfigureAwait(false);
                 int count = (int)filled.Buffer.Length;
-                foreach (var piece in filled.Buffer) await _stream.WriteAsync(piece).ConfigureAwait(false);
+                foreach (var piece in filled.Buffer)
+                {
+                    for (int at = 0, length; at < piece.Length; at += length)
+                    {
+                        length = _boundaries?.Take(piece.Span[at..]) ?? piece.Length;
+                        await _stream.WriteAsync(piece.Slice(at, length)).ConfigureAwait(false);
+                    }
+                }
                 _out.Reader.AdvanceTo(filled.Buffer.End);
                 NotifyWritable(Interlocked.Add(ref _waiting, -count));
                 if (filled.IsCompleted) break;

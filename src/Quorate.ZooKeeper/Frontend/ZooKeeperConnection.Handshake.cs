@@ -41,6 +41,8 @@ internal sealed partial class ZooKeeperConnection
             WaitForWindow();
             return 0;
         }
+        // kazoo waits on the socket between replies, so it would miss a second reply in a TLS record that it has already decrypted.
+        _connection.SeparatesMessages = true;
         Connect(bytes.Slice(4, length));
         return 4 + length;
     }

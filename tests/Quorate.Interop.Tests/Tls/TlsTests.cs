@@ -25,8 +25,8 @@ public sealed class TlsTests : IDisposable
 
     public void Dispose() => Directory.Delete(_directory, true);
 
-    [InteropFact(Needs.Quorate | Needs.CommandLineJava)]
-    public void Javas_client_is_served_over_TLS_and_wrong_certificates_are_refused_by_name()
+    [InteropFact(Needs.Quorate | Needs.CommandLineJava | Needs.Kazoo)]
+    public void Java_and_kazoo_are_served_over_TLS_and_wrong_certificates_are_refused_by_name()
     {
         var (made, _, why) = Child.Run(_directory, ["/bin/bash", "-c", $"cd {_directory}\n{Make}"], 60);
         Assert.True(made == 0, why);
@@ -51,6 +51,10 @@ public sealed class TlsTests : IDisposable
             "org.apache.zookeeper.ZooKeeperMain", "-server", secure, "create", "/over-tls", "x",
         ], 60);
         Assert.Contains("Created /over-tls", said + more, StringComparison.Ordinal);
+
+        string script = Path.Combine(AppContext.BaseDirectory, "Kazoo", "scripts", "pipelined_tls.py");
+        var kazoo = Child.Run(In("kazoo"), [Missing.Python, "-B", script, secure, In("ours.pem"), In("client.pem"), In("client.key")], 60);
+        Assert.True(kazoo is { Code: 0, Out: "OK\n" }, kazoo.Err);
 
         Refused("expired", "the peer's certificate expired on ");
         Refused("stranger", "the peer's certificate was issued by an untrusted CA");
