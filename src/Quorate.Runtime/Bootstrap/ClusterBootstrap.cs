@@ -202,7 +202,8 @@ internal sealed class ClusterBootstrap(MemberOptions options, ulong ownDirectory
         if (text == _missing) return;
         _missing = text;
         if (text.Length > 0) eventLog.Log(LogEvent.Waiting, 1,
-            $"waiting for {text}: a new cluster forms only when {(WithQuorum ? "a majority" : "all")} of its members are connected");
+            $"waiting for {text}: a new cluster forms only when {(WithQuorum ? "a majority" : "all")} of its members are connected"
+            + (WithQuorum ? $", including member {_listed[0].Id.Value}, which has the lowest id" : ""));
     }
 
     /// <summary>Handles a bootstrap frame, given the applied configuration. Returns false if the frame is malformed.</summary>

@@ -102,7 +102,8 @@ public static class Settings
             "durability: 'disk' survives a machine crash, 'mapped' survives a process crash, and 'memory' survives neither",
             (o, v) => o.Storage = v, o => o.Storage),
         Flag("formWithQuorum",
-            "bootstrap a new cluster with only a majority of its members; if the others bootstrap separately, two clusters may form",
+            "bootstrap a new cluster with only a majority of its members, which must include the lowest ID; "
+            + "if the others bootstrap separately, two clusters may form",
             (o, v) => o.FormWithQuorum = v, o => o.FormWithQuorum),
         Millis("tickTime", "the length of a tick in milliseconds, the base unit of session timeouts",
             (o, v) => o.TickTime = v, o => o.TickTime),

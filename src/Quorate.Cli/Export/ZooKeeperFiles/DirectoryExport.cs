@@ -62,7 +62,10 @@ internal sealed class DirectoryExport
             directory.Check(options.Compatibility.DataLogDir);
             var source = await Task.Run(() => ReadAsync(parsed, options, interrupted), interrupted).WaitAsync(interrupted);
             var tree = new TreeExport(source.Machine.Tree, new ExportedSessions(source.Sessions));
-            var report = new DirectoryExportReport(source, tree, options.Compatibility, directory.Folder);
+            var report = new DirectoryExportReport(source, tree, options.Compatibility, directory.Folder)
+            {
+                HasExtendedTypes = zoo?["extendedTypesEnabled"] is { IsTrue: true },
+            };
             directory.Write(source.Position, report.ServerId, file => tree.Write(file, source.Position.Zxid, hasDigest, interrupted));
             report.Show(_client.IsJson(parsed));
             return 0;

@@ -21,6 +21,9 @@ internal sealed class DirectoryExportReport(ExportSource source, TreeExport tree
     /// <summary>Gets the content of <c>myid</c>, or null for a standalone server and for a backup.</summary>
     public long? ServerId => Array.Find(_servers, line => line.MemberId == source.Self)?.Id;
 
+    /// <summary>Gets whether ZooKeeper's configuration is known to enable TTL nodes.</summary>
+    public bool HasExtendedTypes { get; init; }
+
     private int SessionCount => tree.Sessions.Timeouts.Count;
 
     public void Show(bool isJson)
@@ -43,7 +46,7 @@ internal sealed class DirectoryExportReport(ExportSource source, TreeExport tree
     public IEnumerable<string> Warnings()
     {
         foreach (string warning in source.Warnings) yield return warning;
-        if (tree.TtlNodes > 0)
+        if (tree.TtlNodes > 0 && !HasExtendedTypes)
             yield return $"ZooKeeper needs extendedTypesEnabled=true. Otherwise, it deletes the TTL nodes ({tree.TtlNodes}) when it starts";
         if (tree.MaxBuffer > TreeExport.DefaultMaxBuffer)
             yield return $"ZooKeeper needs -Djute.maxbuffer={tree.MaxBuffer} or more on every server, for the largest znode or session";
