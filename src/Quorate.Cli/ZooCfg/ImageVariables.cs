@@ -10,7 +10,7 @@ internal sealed class ImageVariables(Dictionary<string, string> environment)
     public static readonly (string Variable, string Key, string? Default)[] Keys =
     [
         ("ZOO_DATA_DIR", "dataDir", "/data"), ("ZOO_DATA_LOG_DIR", "dataLogDir", "/datalog"), ("ZOO_TICK_TIME", "tickTime", "2000"),
-        ("ZOO_INIT_LIMIT", "initLimit", null), ("ZOO_SYNC_LIMIT", "syncLimit", null), ("ZOO_PORT", "clientPort", null),
+        ("ZOO_INIT_LIMIT", "initLimit", null), ("ZOO_SYNC_LIMIT", "syncLimit", "2"), ("ZOO_PORT", "clientPort", null),
         ("ZOO_AUTOPURGE_SNAPRETAINCOUNT", "autopurge.snapRetainCount", null),
         ("ZOO_AUTOPURGE_PURGEINTERVAL", "autopurge.purgeInterval", null),
         ("ZOO_MAX_CLIENT_CNXNS", "maxClientCnxns", null), ("ZOO_STANDALONE_ENABLED", "standaloneEnabled", null),

@@ -37,8 +37,21 @@ internal sealed class ZooLayer(string? file, Dictionary<string, string> environm
         PortKeys.Conclude(Zoo, higher);
         TlsKeys.Conclude(Zoo, higher);
         AccessKeys.Conclude(Zoo, higher);
+        ConcludeSyncLimit(higher);
         _image.Conclude(Zoo, file is not null);
         Zoo.Options.Notices = Zoo.Conclude(higher);
+    }
+
+    /// <summary>An ensemble may rely on ZooKeeper's tolerance of slow links and pauses, so the default of 150 ms is raised.</summary>
+    private void ConcludeSyncLimit(SettingsReader higher)
+    {
+        const string key = "syncLimit", setting = "electionTimeoutMs";
+        const int longestMillis = 1000;
+        if (Zoo.Number(key) is not { } ticks) return;
+        var final = Zoo.Options;
+        long millis = Math.Min(Math.Min(ticks * final.TickTime, longestMillis), final.LongestElectionTimeoutMs);
+        if (!final.UsesElectionTimeout) Zoo.Ignore(key, $"{final.Protocol} has no election timeout");
+        else Zoo.Set(setting, higher.IsGiven(setting) ? final.ElectionTimeoutMs : Math.Max(millis, final.ElectionTimeoutMs), key);
     }
 
     private void ApplyLimits()

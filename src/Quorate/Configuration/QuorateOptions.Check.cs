@@ -93,14 +93,18 @@ public sealed partial class QuorateOptions
     private string? CheckTimeout()
     {
         const int min = 50;
-        int max = (MinSessionTimeout < 0 ? 2 * TickTime : MinSessionTimeout) / 8, usual = new QuorateOptions().ElectionTimeoutMs;
+        int max = LongestElectionTimeoutMs, usual = new QuorateOptions().ElectionTimeoutMs;
         if (ElectionTimeoutMs == usual) return null;
-        if (Protocol is not ("raft" or "multi-paxos" or "zab"))
+        if (!UsesElectionTimeout)
             return InvalidValue("electionTimeoutMs", ElectionTimeoutMs, $"{usual} (the default), because {Protocol} does not use it");
         return ElectionTimeoutMs >= min && ElectionTimeoutMs <= max ? null
             : InvalidValue("electionTimeoutMs", ElectionTimeoutMs,
                 $"milliseconds from {min} to {max} (at most one eighth of the minimum session timeout)");
     }
+
+    internal int LongestElectionTimeoutMs => (MinSessionTimeout < 0 ? 2 * TickTime : MinSessionTimeout) / 8;
+
+    internal bool UsesElectionTimeout => Protocol is "raft" or "multi-paxos" or "zab";
 
     private string? CheckClients()
     {

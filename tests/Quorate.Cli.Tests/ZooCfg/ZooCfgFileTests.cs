@@ -207,6 +207,15 @@ public class ZooCfgFileTests : ZooCfgFixture
     public void The_protocol_restricts_the_TLS_version() =>
         AssertSettings("tlsProtocols=TLSv1.3", Load(Basic + "secureClientPort=2281\nssl.protocol=TLSv1.3").Options);
 
+    [Theory]
+    [InlineData("tickTime=2000", 500)]
+    [InlineData("tickTime=9000", 1000)]
+    [InlineData("tickTime=100", 150)]
+    [InlineData("electionTimeoutMs=200", 200)]
+    [InlineData("protocol=totem", 150)]
+    public void The_sync_limit_raises_the_election_timeout(string set, int expected) =>
+        Assert.Equal(expected, Load(Basic + "syncLimit=5", set).Valid().ElectionTimeoutMs);
+
     [Fact]
     public void Two_listeners_cannot_share_a_port() => AssertRefused("port 2181 is used twice", Load(Basic + "secureClientPort=2181"));
 

@@ -24,6 +24,13 @@ public sealed class DryRunTests
     }
 
     [Fact]
+    public void A_client_address_of_another_machine_is_reported()
+    {
+        using var files = new ServerFiles("3.9.4");
+        Assert.Contains("cannot listen on 192.0.2.1", string.Concat(Run(files, sets: "zookeeper=192.0.2.1:2181").Warnings));
+    }
+
+    [Fact]
     public void Without_the_flag_the_command_points_to_serve()
     {
         var (code, _, error) = Command.Run("import");
