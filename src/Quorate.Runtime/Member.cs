@@ -235,9 +235,9 @@ internal sealed partial class Member : IBootstrapStore, IDisposable
             _store!.Identity.Save(clusterId, list, formed);
             return true;
         }
-        catch (DiskException no)
+        catch (Exception no) when (no is DiskException or StorageRefusal)
         {
-            _unsaved = no;
+            _unsaved = no as DiskException ?? new DiskException(DiskFailure.Broken, no.Message);
             Notes.Log(LogEvent.DiskFailed, 3, $"the identity file could not be written: {no.Message}; this member stops");
             return false;
         }

@@ -50,6 +50,14 @@ internal sealed class ServerAgreement(MemberOptions options)
         return new ClusterConfiguration(members, rule: voters.Rule) { Version = new EnsembleVersion(version, 1) };
     }
 
+    /// <summary>Returns an error message if a bootstrap record, which recovery also writes, cannot hold a configuration.</summary>
+    public static string? ValidateSize(ClusterConfiguration configuration)
+    {
+        const int otherFieldsBytes = 64, maxBytes = Storage.IdentityFile.MaxBootstrapBytes - otherFieldsBytes;
+        return configuration.Encode().Length is > maxBytes and var bytes
+            ? $"the list of servers needs {bytes} bytes, but the limit is {maxBytes}; use fewer servers or shorter addresses" : null;
+    }
+
     private bool Matches(ServerLine ours, ServerLine? theirs, ReplicaId peer) =>
         theirs is not null && ours.Id == theirs.Id && ours.IsObserver == theirs.IsObserver
         && (ours.HasAddressOf(theirs) || (ours.MemberId == options.Self ? ours.IsWildcard : ours.MemberId == peer && theirs.IsWildcard));

@@ -50,6 +50,9 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
 
         /// <summary>The member does not know yet whether it may serve.</summary>
         Proof = 64,
+
+        /// <summary>The next request waits for <see cref="RetryRequest"/>.</summary>
+        Deferred = 128,
     }
 
     /// <summary>The estimated cost of a connection's first turn.</summary>
@@ -294,15 +297,15 @@ internal abstract class PacedConnection(ClientResources shares, Connection conne
 
     internal void Resume() => Release(Hold.Window);
 
-    /// <summary>Leaves the current request unread until earlier ones are answered, or until <see cref="RetryRequest"/>.</summary>
+    /// <summary>Leaves the current request unread until <see cref="RetryRequest"/>.</summary>
     /// <returns>Always false, which means that the request was not consumed.</returns>
     private protected bool DeferRequest()
     {
-        Pause(Hold.Parked);
+        Pause(Hold.Deferred);
         return false;
     }
 
-    internal void RetryRequest() => Release(Hold.Parked);
+    internal void RetryRequest() => Release(Hold.Deferred);
 
     // ---- Unread output
 

@@ -23,6 +23,8 @@ internal sealed class ReconfigPlan
         else if ((Apply(request) ?? Validate()) is { } error) Refusal = new(ReconfigOutcome.Invalid, error);
         else if (Next != present)
             Next = new ClusterConfiguration(Next.Members) { Version = present.HasServerLines ? present.NextVersion : new(index, 1) };
+        if (Refusal is null && Next.Members.Length >= present.Members.Length && Bootstrap.ServerAgreement.ValidateSize(Next) is { } size)
+            Refusal = new(ReconfigOutcome.Invalid, size);
     }
 
     public ReconfigResult? Refusal { get; }

@@ -177,7 +177,11 @@ internal sealed partial class ZooKeeperConnection
             AnswerHead(queue);
         }
         if (_stage != Stage.Open) return;
-        if (_queue is { Count: 0 }) ReturnQueue();
+        if (_queue is { Count: 0 })
+        {
+            ReturnQueue();
+            RetryRequest(); // a reconfig waits for the requests before it
+        }
         if ((_hold & Hold.Parked) != 0 && (_queue is null || _queue.Waiting < _frontend.Options.MaxParkedRequests)) Release(Hold.Parked);
     }
 

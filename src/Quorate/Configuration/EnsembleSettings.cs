@@ -1,3 +1,5 @@
+using Quorate.Runtime.Bootstrap;
+
 namespace Quorate;
 
 /// <summary>Derives a member's id, member list and peer port from ZooKeeper's server lines.</summary>
@@ -21,7 +23,7 @@ internal static class EnsembleSettings
         options.Members = string.Join(',', servers.OrderBy(static s => s.MemberId)
             .Select(s => $"{s.MemberId.Value}={(s.Id == id ? s.Address : s.DialedAddress)}"));
         if (listenOnAllAddresses) options.Peer = own.WildcardAddress;
-        return null;
+        return ServerAgreement.ValidateSize(ServerAgreement.Describe(ClusterConfiguration.None, servers, 0));
     }
 
     /// <summary>Returns a line for each member, with the addresses of the <c>members</c> setting, which may override zoo.cfg.</summary>

@@ -43,6 +43,22 @@ public sealed class ServerLineTests
     }
 
     [Fact]
+    public void The_longest_accepted_list_fits_into_a_bootstrap_record()
+    {
+        static ServerLine[] Servers(int extra) => [.. Enumerable.Range(1, 9).Select(id =>
+            new ServerLine(id, new string('h', 170 + (id == 1 ? extra : 0)), id, 10 + id, id > 3, ""))];
+        static string? Check(int extra) =>
+            EnsembleSettings.Apply(new QuorateOptions { Compatibility = { Servers = Servers(extra), ServerId = 1 } }, false);
+        int longest = Enumerable.Range(0, 200).Last(extra => Check(extra) is null);
+        Assert.Contains("needs 1985 bytes", Check(longest + 1), StringComparison.Ordinal);
+        var full = ServerAgreement.Describe(ClusterConfiguration.None, Servers(longest), 0);
+        var record = new BootstrapRecord(1, full, "multi-paxos") { Import = ImportedState.Empty };
+        Assert.InRange(record.Encode().Length, 1984, Quorate.Storage.IdentityFile.MaxBootstrapBytes);
+        var added = new ReconfigPlan(new("server.10=h:1:2:observer", "", "", -1, 0), full, 0);
+        Assert.Contains("limit is 1984", added.Refusal?.Reason, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void Only_the_root_stores_lines_and_only_visible_changes_raise_the_version()
     {
         var root = ClusterConfiguration.Decode(Formed(1, 509).Encode())!;
