@@ -34,6 +34,8 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
             await using var grant = await app.GetGroup(group).GetLock("job").AcquireAsync(Limit);
             long token = grant.Fence.Token;
             var session = await admin.Sessions.ListAsync(group, Limit).SingleAsync(s => s.Resources.Count > 0);
+            // A session has no name while its client changes members (docs/clients.md).
+            while (session.ClientName.Length == 0) session = (await admin.Sessions.GetAsync(session.Id, Limit))!;
             Assert.Equal((group, "app", new("lock", "job", "", false, token)), (session.Group, session.ClientName, session.Resources[0]));
             var revocation = await admin.Sessions.BreakAsync(QuoratePrimitiveKind.Lock, "job", token, group, cancellationToken: Limit);
             Assert.Equal(session.Id, revocation!.SessionId);
