@@ -35,7 +35,7 @@ public sealed class SessionsTests(ServedMember member) : IClassFixture<ServedMem
             long token = grant.Fence.Token;
             var session = await admin.Sessions.ListAsync(group, Limit).SingleAsync(s => s.Resources.Count > 0);
             // A session has no name while its client changes members (docs/clients.md).
-            while (session.ClientName.Length == 0) session = (await admin.Sessions.GetAsync(session.Id, Limit))!;
+            while (session.ClientName.Length == 0) session = (await admin.Sessions.GetAsync(session.Id, group, Limit))!;
             Assert.Equal((group, "app", new("lock", "job", "", false, token)), (session.Group, session.ClientName, session.Resources[0]));
             var revocation = await admin.Sessions.BreakAsync(QuoratePrimitiveKind.Lock, "job", token, group, cancellationToken: Limit);
             Assert.Equal(session.Id, revocation!.SessionId);
