@@ -10,7 +10,12 @@ namespace Quorate.Interop.Tests.BadInput;
 
 public sealed class LoneMember : IDisposable
 {
-    private readonly Lazy<Ensemble> _ensemble = new(() => Ensemble.OfThisRun(1, new Setting { FileLimit = Missing.Thing(Needs.ManyFiles) is null ? 15000 : 0 }));
+    private readonly Lazy<Ensemble> _ensemble = new(() => Ensemble.OfThisRun(1, new Setting
+    {
+        FileLimit = Missing.Thing(Needs.ManyFiles) is null ? 15000 : 0,
+        // Recompiling hot methods adds about 5 MB of resident memory at an arbitrary time, which would count as the clients' memory.
+        Variables = [("DOTNET_TieredCompilation", "0")],
+    }));
 
     internal Member Member => _ensemble.Value[0];
 

@@ -26,6 +26,8 @@ internal sealed record Setting
     public int FileLimit { get; init; }
     /// <summary>DOTNET_GCHeapHardLimit of our members, in bytes; 0 for none.</summary>
     public long HeapLimit { get; init; }
+    /// <summary>Additional environment variables of our members.</summary>
+    public IReadOnlyList<(string, string)> Variables { get; init; } = [];
 }
 
 /// <summary>One real server process, ZooKeeper's or ours; it can be killed, paused and started again on its data.</summary>
@@ -238,7 +240,8 @@ internal sealed class QuorateMember : Member
     {
         if (!File.Exists(Program)) throw new InvalidOperationException("there is no " + Program);
         (string, string)[] heap = Setting.HeapLimit > 0 ? [("DOTNET_GCHeapHardLimit", $"0x{Setting.HeapLimit:x}")] : [];
-        return new Child(directory, Command(), PidFile, 900, Setting.FileLimit, [.. heap, .. Setting.OwnClocks ? OwnClock() : []]);
+        return new Child(directory, Command(), PidFile, 900, Setting.FileLimit,
+            [.. heap, .. Setting.Variables, .. Setting.OwnClocks ? OwnClock() : []]);
     }
 
     /// <summary>Sets this member's wall clock, now: so many seconds before or behind the machine's. Its monotone clock goes on.</summary>
