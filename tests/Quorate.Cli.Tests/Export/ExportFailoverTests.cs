@@ -13,6 +13,8 @@ public sealed class ExportFailoverTests
     {
         await using var cluster = await QuorateInMemoryCluster.StartAsync();
         await using var client = cluster.Connect(configure: o => o.SessionTimeout = TimeSpan.FromSeconds(10));
+        // The newest rules take effect with the first command while all members are up, and the restarts can overtake the first batch.
+        await client.GetLock("first").RunAsync(static (_, _) => Task.CompletedTask);
         bool isTree = place == "/app";
         string[] body =
         [
