@@ -8,7 +8,7 @@ using static Quorate.Cli.Http.AdminJson;
 namespace Quorate.Cli.Http;
 
 /// <summary>
-/// Answers the read-only commands of ZooKeeper's AdminServer. As there, a command that fails has status 200 and a text in <c>error</c>.
+/// Answers the read-only commands of ZooKeeper's AdminServer. A failed command returns status 200 and a message in <c>error</c>.
 /// </summary>
 /// <param name="prefix">The path of the index, without a trailing slash.</param>
 internal sealed class AdminCommands(ServerReports reports, PathString prefix) : IDisposable
