@@ -5,6 +5,7 @@ namespace Quorate.Http.Data;
 
 /// <summary>
 /// The primitive and optional map key in a request path. A slash in a name is encoded as %2F; a key may contain either form.
+/// If the path names nothing, the parameters <c>name</c> and <c>key</c> do. They can also carry "..", a null character or an empty key.
 /// </summary>
 /// <param name="Name">The primitive's name, which is never empty.</param>
 /// <param name="Key">The key, or null for the whole primitive.</param>
@@ -14,11 +15,20 @@ internal readonly record struct DataPath(string Name, string? Key)
     {
         RefuseDotSegments(context);
         string routed = context.Request.RouteValues["key"] as string ?? "";
+        if (routed.Length == 0) return OfQuery(context.Request.Query);
         string[] words = SplitPath(routed, context.Features.Get<IHttpRequestFeature>()?.RawTarget ?? "");
         if (words[0].Length == 0) throw new FormatException("the name is missing");
         if (words.Length > 1 && words[1].Length == 0)
             throw new FormatException("the key is missing: add a key, or remove the trailing slash");
         return new DataPath(words[0], words.Length > 1 ? words[1] : null);
+    }
+
+    private static DataPath OfQuery(IQueryCollection query)
+    {
+        var (name, key) = (query["name"], query["key"]);
+        if (name.Count > 1 || key.Count > 1) throw new FormatException("the parameters 'name' and 'key' may each appear only once");
+        if (name.ToString().Length == 0) throw new FormatException("the name is missing");
+        return new DataPath(name.ToString(), key.Count == 0 ? null : key.ToString());
     }
 
     /// <summary>
