@@ -40,6 +40,8 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
         if (route.Operations.FirstOrDefault(known => HttpMethods.Equals(known.Method, context.Request.Method)) is not { } row)
             return Reply.ErrorAsync(context, 405, $"the route {route.DisplayPath} does not support the method {context.Request.Method}");
         var request = new ClientRequest(row);
+        context.Features.Set(IsAuthorized(context) ? new HttpCaller(CallerKind.Application, CallerName(context), User.Unrestricted)
+            : HasValidKey(context) ? HttpCaller.Operator : anyone ? HttpCaller.Open : HttpCaller.None);
         var refusal = CheckOrigin(row, context)
             ?? (AccessGate.Authorize(UserOf(context), request) is null ? CheckHost(row, context) : OperatorRequiredError(context));
         var log = AccessGate.IsAudited(request, isRefused: refusal is not null) ? audit() : null;

@@ -59,7 +59,7 @@ internal sealed class DataApi
 
     private static async Task ListGroupsAsync(HttpContext context, MemberClient member)
     {
-        var groups = await ((ConnectedGroups)member.Open().Groups).ListWithHealthAsync(default).ConfigureAwait(false);
+        var groups = await ((ConnectedGroups)member.Open(context).Groups).ListWithHealthAsync(default).ConfigureAwait(false);
         await MapApi.SendAsync(context, json => GroupJson.Write(json, groups)).ConfigureAwait(false);
     }
 

@@ -15,7 +15,7 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
     private readonly Lock _gate = new();
     private ConnectedClient? _client;
 
-    public ConnectedClient Open()
+    public ConnectedClient Open(HttpContext context)
     {
         lock (_gate)
         {
@@ -41,7 +41,7 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
     public ConnectedGroup GroupOf(HttpContext context)
     {
         string name = context.Request.Query["group"].ToString().Trim();
-        return Open().GetGroup(name.Length == 0 ? GroupRow.DefaultName : name) as ConnectedGroup ?? Open().DefaultGroup;
+        return Open(context).GetGroup(name.Length == 0 ? GroupRow.DefaultName : name) as ConnectedGroup ?? Open(context).DefaultGroup;
     }
 
     public ValueTask DisposeAsync() => _client?.DisposeAsync() ?? default;

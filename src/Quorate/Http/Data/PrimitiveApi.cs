@@ -35,7 +35,7 @@ internal sealed class PrimitiveApi(MemberClient member)
             static one => EntryJson.VersionOf(one.Position), static (json, one) => InventoryJson.Write(json, one.Request));
     }
 
-    private PrimitivePages PagesOf(HttpContext context) => new(member.Open(), member.GroupOf(context).Name);
+    private PrimitivePages PagesOf(HttpContext context) => new(member.Open(context), member.GroupOf(context).Name);
 
     private static QuoratePrimitiveKind? KindOf(HttpContext context) =>
         context.Request.Query["kind"].ToString() is { Length: > 0 } kind ? KindNames.Parse(kind) : null;

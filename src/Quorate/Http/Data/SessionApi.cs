@@ -17,12 +17,12 @@ internal sealed class SessionApi(MemberClient member, DataRequestRunner runner)
         new("/api/break/" + HttpRoute.CatchAll, runner.Wrap(BreakAsync)) { DisplayPathOverride = "/api/break/KIND/NAME" },
     ];
 
-    private ConnectedSessions Sessions => new(member.Open());
+    private ConnectedSessions SessionsOf(HttpContext context) => new(member.Open(context));
 
     private async Task ListAsync(HttpContext context)
     {
         long limit = NumberOf(context, "limit", MaxLimit) ?? DefaultLimit;
-        var page = await Sessions.ListAfterAsync(TextOf(context, "after"), TextOf(context, "group"), CancellationToken.None)
+        var page = await SessionsOf(context).ListAfterAsync(TextOf(context, "after"), TextOf(context, "group"), CancellationToken.None)
             .Take((int)limit + 1).ToListAsync(CancellationToken.None).ConfigureAwait(false);
         await MapApi.SendAsync(context, json =>
         {
@@ -35,10 +35,10 @@ internal sealed class SessionApi(MemberClient member, DataRequestRunner runner)
     {
         if (DataPath.Of(context) is not { Key: null, Name: var id }) throw new FormatException("the path must end with the session id");
         string missing = $"the session {id} does not exist";
-        if (await Sessions.GetAsync(id, TextOf(context, "group")).ConfigureAwait(false) is not { } session)
+        if (await SessionsOf(context).GetAsync(id, TextOf(context, "group")).ConfigureAwait(false) is not { } session)
             await Reply.ErrorAsync(context, 404, missing).ConfigureAwait(false);
         else if (HttpMethods.IsDelete(context.Request.Method))
-            await SendAsync(context, await Sessions.EndAsync(session.Id).ConfigureAwait(false), missing).ConfigureAwait(false);
+            await SendAsync(context, await SessionsOf(context).EndAsync(session.Id).ConfigureAwait(false), missing).ConfigureAwait(false);
         else await ShowAsync(context, session).ConfigureAwait(false);
     }
 
@@ -46,7 +46,8 @@ internal sealed class SessionApi(MemberClient member, DataRequestRunner runner)
     {
         string after = TextOf(context, "after") ?? "";
         if (!Base64Url.IsValid(after)) throw new FormatException("after: it must be the value of 'next' in the previous page");
-        var page = await Sessions.ReadResourcesAsync(session.Id, Base64Url.DecodeFromChars(after), default).ConfigureAwait(false);
+        var page = await SessionsOf(context).ReadResourcesAsync(session.Id, Base64Url.DecodeFromChars(after), default)
+            .ConfigureAwait(false);
         var shown = session with { Resources = [.. page.Items.Select(PartitionSessions.View)], HasMoreResources = page.Next.Length > 0 };
         await MapApi.SendAsync(context, json =>
         {
@@ -64,11 +65,11 @@ internal sealed class SessionApi(MemberClient member, DataRequestRunner runner)
         if (HttpMethods.IsPost(context.Request.Method))
         {
             long required = token ?? throw new FormatException("token: the holder's token is required; GET this path to see it");
-            var revocation = await Sessions.BreakAsync(kind, name, required, group, session).ConfigureAwait(false);
+            var revocation = await SessionsOf(context).BreakAsync(kind, name, required, group, session).ConfigureAwait(false);
             await SendAsync(context, revocation, "no holder matches, so nothing was changed").ConfigureAwait(false);
             return;
         }
-        var holders = await Sessions.ListHoldersAsync(kind, name, token ?? 0, group, session, default).ConfigureAwait(false);
+        var holders = await SessionsOf(context).ListHoldersAsync(kind, name, token ?? 0, group, session, default).ConfigureAwait(false);
         await MapApi.SendAsync(context, json => SessionJson.WriteArray(json, "holders", holders, SessionJson.Write)).ConfigureAwait(false);
     }
 
