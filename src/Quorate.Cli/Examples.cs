@@ -104,7 +104,7 @@ internal static class Examples
         [
             "quorate settings", "quorate settings session", "quorate settings --config quorate.json", "quorate settings --zoo-cfg zoo.cfg",
         ],
-        "dev" => ["quorate dev --nodes 3"],
+        "dev" => ["quorate dev --nodes 3", "quorate dev --demo"],
         "status" => ["quorate status", "quorate status --http 127.0.0.1:8081 --json"],
         "members" => ["quorate members", "quorate members add 4 127.0.0.1:7104", "quorate members promote 4", "quorate members remove 2"],
         "add" => ["quorate members add 4 127.0.0.1:7104"],

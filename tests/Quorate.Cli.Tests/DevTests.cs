@@ -21,7 +21,7 @@ public partial class DevTests
         using var directory = new TemporaryDirectory();
         var (zookeeper, peer, http) = LocalCluster.FreePorts(3);
         using var dev = Command.Start("dev", "--nodes", "3", "--data", directory.Path, "--zookeeper-port", Text(zookeeper), "--peer-port", Text(peer), "--http-port", Text(http), "--set", "segmentBytes=33554432");
-        dev.WaitFor(said => CountReady(said) == 3);
+        dev.WaitFor(said => CountReady(said) == 3 && said.Contains($"console: http://127.0.0.1:{http}/", StringComparison.Ordinal));
         var servers = Enumerable.Range(0, 3).Select(i => new Address("127.0.0.1", zookeeper + i)).ToArray();
         using (var client = BenchConnection.Open(servers[0])) Assert.Equal(0, client.Create("/kept", "x"u8).Error);
 

@@ -13,6 +13,7 @@ internal static class DevCommand
     {
         var nodes = Flag.Optional<int?>("--nodes", "N", "Number of members, 1 to 9; default: 3, or 4 with pbft");
         var fresh = Flag.Switch("--fresh", "Delete existing data before starting");
+        var demo = Flag.Switch("--demo", "Fill the cluster with live sample activity to explore in the web console");
         var data = Flag.WithDefault("--data", "DIR", "quorate-dev", "Parent directory of the members' data directories");
         var zookeeper = Flag.WithDefault("--zookeeper-port", "PORT", 2181, "Client port of the first member");
         var peer = Flag.WithDefault("--peer-port", "PORT", 7101, "Peer port of the first member");
@@ -22,7 +23,7 @@ internal static class DevCommand
         var set = Flag.Repeated("--set", "KEY=VALUE", "Apply a setting to every member");
         var command = new Command("dev", "Run a local cluster for development. Each member is a separate process. Members use consecutive "
             + "ports, and store their data in ./quorate-dev/N by default. Press Ctrl-C to stop them.")
-            { nodes, fresh, data, zookeeper, peer, http, protocol, set };
+            { nodes, fresh, demo, data, zookeeper, peer, http, protocol, set };
         command.SetAction(parsed => Interrupt.Run(async cancelled =>
         {
             string chosen = new QuorateOptions { Protocol = parsed.GetValue(protocol)! }.Protocol;
@@ -39,9 +40,10 @@ internal static class DevCommand
             if (LocalKeys.AreNeededBy(chosen)
                 && (new QuorateOptions { Protocol = chosen, Keys = cluster.KeysFile }.Check() ?? KeyedGroup.RefusalOf(count)) is { } error)
                 throw new CommandException(error);
+            var activity = parsed.GetValue(demo) ? Demo.For(cluster, sets) : null;
             if (parsed.GetValue(fresh)) cluster.DeleteData();
             cluster.CreateKeys();
-            return await DevSession.RunAsync(cluster, cancelled);
+            return await new DevSession(cluster, activity).RunAsync(cancelled);
         }));
         return command;
     }

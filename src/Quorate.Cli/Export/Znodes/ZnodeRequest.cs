@@ -10,7 +10,7 @@ internal sealed class ZnodeRequest
 {
     public const string TemporaryChild = ".quorate-load";
     public const string AuthAdvice = "If that ACL gives a digest identity the permission, add --auth USER:PASSWORD";
-    private const int ContainerFlag = 4, TtlFlag = 5, AnyVersion = -1, WrongVersion = -2;
+    private const int EphemeralFlag = 1, ContainerFlag = 4, TtlFlag = 5, AnyVersion = -1, WrongVersion = -2;
 
     private ZnodeRequest(int operation, string path)
     {
@@ -73,6 +73,13 @@ internal sealed class ZnodeRequest
             if (flags == TtlFlag) w.JuteLong(NodeOwner.Ttl(node.Owner));
         });
     }
+
+    public static ZnodeRequest CreateEphemeral(Znode node) => Of(OpCode.Create, node.Path, w =>
+    {
+        w.JuteBuffer(node.Data, node.Data is null);
+        node.WriteAcl(w);
+        w.JuteInt(EphemeralFlag);
+    });
 
     public static ZnodeRequest SetData(Znode node) => Of(OpCode.SetData, node.Path, w =>
     {
