@@ -419,7 +419,8 @@ public class SettingsTests
     public void Where_there_are_users_only_the_operator_changes_anything_over_http_unless_somebody_says_otherwise()
     {
         Assert.Equal("anyone", Read().HttpChanges);
-        Assert.Equal("operator", Read(sets: ["users=u"]).HttpChanges);
+        Assert.Equal("users", Read(sets: ["users=u"]).HttpChanges);
+        Assert.Equal("operator", Read(sets: ["users=u", "httpChanges=operator"]).HttpChanges);
         Assert.Equal("anyone", Read(sets: ["users=u", "httpChanges=anyone"]).HttpChanges);
     }
 

@@ -42,7 +42,8 @@ internal static class ServeSettings
             zoo?.Conclude(reader);
             // Otherwise the HTTP port would bypass the permissions of the client port.
             bool isProtected = options.Users.Length > 0 || !Hosting.AuthenticationSettings.IsHttpOpen(options);
-            if (isProtected && !reader.IsGiven("httpChanges")) options.HttpChanges = "operator";
+            if (isProtected && !reader.IsGiven("httpChanges"))
+                options.HttpChanges = Hosting.AuthenticationSettings.DefaultHttpChanges(options);
             if (RestoreDirectory.MemberIn(options.Data) is var (id, protocol))
             {
                 if (!reader.IsGiven("id")) options.Id = id;

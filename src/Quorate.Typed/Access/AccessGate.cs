@@ -60,6 +60,19 @@ internal sealed class AccessGate
     }
 
     /// <summary>
+    /// Checks whether a user that has signed in may use an HTTP route (access.md §4.2). A permission on names is left to the typed requests
+    /// that a data route sends as that user. Every other protected route acts with the member's own authority.
+    /// </summary>
+    /// <returns>The refusal, or <see langword="null"/> if the request is allowed.</returns>
+    public static Refusal? AuthorizeRoute(User user, Operation route) => route.Permission switch
+    {
+        Permission.Read or Permission.Write or Permission.Hold or Permission.ReadOrHold or Permission.ReadOrWrite or Permission.ReadAndWrite
+            when route.Has(OperationTraits.ServesData) => null,
+        Permission.None or Permission.AdministerAndReadAll or Permission.MemberOnly => Authorize(user, new ClientRequest(route)),
+        _ => Authorize(user, new ClientRequest(route with { Permission = Permission.Administer })),
+    };
+
+    /// <summary>
     /// Checks whether a request gets a line in the audit log. Every write does. A refused HTTP read does too, because HTTP has no login
     /// whose failure could be logged. So does a backup, which reads everything, and a refused read that needs an administrator,
     /// because administrative commands read before they write.

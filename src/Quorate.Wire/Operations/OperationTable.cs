@@ -307,6 +307,7 @@ internal static class OperationTable
                 Http("/api/members/" + change, Permission.Manage, None, HttpVerb.Post);
             Http("/api/transfer", Permission.Manage, None, HttpVerb.Post);
             Http("/api/members/keys", Permission.None, None, HttpVerb.Post); // it lists public keys
+            Http("/api/login", Permission.None, None, HttpVerb.Get, HttpVerb.Head, HttpVerb.Post, HttpVerb.Delete);
         }
 
         private void Http(string route, Permission permission, OperationTraits traits, params ReadOnlySpan<HttpVerb> verbs)

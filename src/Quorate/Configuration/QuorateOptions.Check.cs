@@ -12,7 +12,7 @@ namespace Quorate;
 public sealed partial class QuorateOptions
 {
     private static readonly string[] s_elections = ["fast", "leader", "auth"], s_totems = ["log", "agreed", "safe"],
-        s_storages = ["memory", "mapped", "disk"], s_httpChanges = ["anyone", "operator"];
+        s_storages = ["memory", "mapped", "disk"], s_httpChanges = ["anyone", "operator", "users"];
     private static readonly string[] s_logLevels = ["debug", "info", "warn", "error"], s_logFormats = ["text", "json"];
 
     /// <summary>Validates the options.</summary>

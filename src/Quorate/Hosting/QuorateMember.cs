@@ -91,6 +91,8 @@ public sealed partial class QuorateMember : IServed
     /// <summary>The password with which this process logs in to its own client port, if a users file is configured.</summary>
     internal string? InternalPassword => _memberLogin?.Password;
 
+    internal UsersFile? Users => _users;
+
     internal MemberMetrics Metrics => _runner.Metrics as MemberMetrics ?? MemberMetrics.Empty;
 
     /// <summary>Gets the frontends of a started member. Only the event loop may use them.</summary>

@@ -1,6 +1,9 @@
 using System.Net;
+using System.Runtime.CompilerServices;
 using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Http;
+using Quorate.Hosting;
+using Quorate.Http.SignIn;
 using Quorate.Runtime.Frontends;
 using Quorate.Shell;
 using Quorate.Typed;
@@ -9,27 +12,43 @@ using Quorate.Wire;
 namespace Quorate.Http;
 
 /// <summary>
-/// Passes every HTTP request through the <see cref="AccessGate"/> (docs/design/access.md §4), and adds three rules. First, any web page in
-/// an operator's browser can post to this port, so a request with a foreign origin is refused. Second, DNS rebinding can make such a page
-/// look local, so an origin is accepted only if the host is an IP address or localhost, or the application has authorized the request.
-/// Third, unless changes are open to anyone, the caller must send the operator's key or be authorized by the application.
+/// Authenticates every HTTP request, and passes it through the <see cref="SiteRules"/> and the <see cref="AccessGate"/>
+/// (docs/design/access.md §4).
 /// </summary>
-/// <param name="anyone">Whether changes need no key (httpChanges).</param>
+/// <param name="anyone">Whether changes need no credential (httpChanges).</param>
 /// <param name="memberHosts">The host names in the member's own settings.</param>
 /// <param name="audit">Returns the audit log, which is opened when the member starts.</param>
 internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollection<string> memberHosts, Func<IAudit?> audit)
 {
-    /// <summary>Suffixes that public DNS does not serve (RFC 6762, RFC 8375, ICANN's .internal, and Kubernetes services).</summary>
-    private static readonly string[] s_local = [".local", ".internal", ".localhost", ".home.arpa", ".svc"];
+    public const string Starting = "this member is starting; try again";
 
     private static readonly string[] s_proxyHeaders = ["Forwarded", "X-Forwarded-For", "X-Original-For", "X-Real-IP"];
+    private static readonly TimeSpan s_recheckInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>An application may map one member under several prefixes, and a sign-out must apply to all of them.</summary>
+    private static readonly ConditionalWeakTable<IServed, SignInTokens> s_tokens = [];
+
+    public OperatorKey Key => key;
+
+    public SiteRules Sites { get; } = new(memberHosts);
+
+    public SignInTokens Tokens { get; init; } = new(key, static _ => null, TimeProvider.System);
+
+    /// <summary>Returns whether the users are still to be read, so that a valid token cannot be told from a revoked one.</summary>
+    private Func<bool> AwaitsUsers { get; init; } = static () => false;
 
     public static HttpAccess Of(IServed member, QuorateOptions options)
     {
         string[] addresses = [options.Peer, options.ZooKeeper, .. options.ParseMembers().Select(static m => m.Address)];
         string[] hosts = [.. addresses.Select(static address => Address.Parse(address, out _)?.Host).OfType<string>()];
-        bool isOpen = Hosting.AuthenticationSettings.IsHttpOpen(options);
-        return new(isOpen, new OperatorKey(options.Data), hosts, () => (member as QuorateMember)?.Audit);
+        var (key, hosted) = (new OperatorKey(options.Data), member as QuorateMember);
+        bool allowsUsers = AuthenticationSettings.AllowsHttpUsers(options);
+        User? FindUser(string name) => allowsUsers ? hosted?.Users?.FindForSignIn(name) : null;
+        return new(AuthenticationSettings.IsHttpOpen(options), key, hosts, () => hosted?.Audit)
+        {
+            Tokens = s_tokens.GetValue(member, _ => new SignInTokens(key, FindUser, TimeProvider.System)),
+            AwaitsUsers = () => allowsUsers && hosted?.Users is null,
+        };
     }
 
     /// <summary>Wraps a route's handler in the access checks.</summary>
@@ -39,28 +58,66 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     {
         if (route.Operations.FirstOrDefault(known => HttpMethods.Equals(known.Method, context.Request.Method)) is not { } row)
             return Reply.ErrorAsync(context, 405, $"the route {route.DisplayPath} does not support the method {context.Request.Method}");
-        var request = new ClientRequest(row);
-        context.Features.Set(IsAuthorized(context) ? new HttpCaller(CallerKind.Application, CallerName(context), User.Unrestricted)
-            : HasValidKey(context) ? HttpCaller.Operator : anyone ? HttpCaller.Open : HttpCaller.None);
-        var refusal = CheckOrigin(row, context)
-            ?? (AccessGate.Authorize(UserOf(context), request) is null ? CheckHost(row, context) : OperatorRequiredError(context));
-        var log = AccessGate.IsAudited(request, isRefused: refusal is not null) ? audit() : null;
-        if (refusal is null)
-            return log is null ? route.Handler(context)
-                : new HttpAudit(log, context, row.Name, CallerName(context)).RunAsync(route.Handler);
-        if (log is not null) new HttpAudit(log, context, row.Name, "").Write(IAudit.Refused + refusal.Error);
-        return Reply.ErrorAsync(context, 403, refusal);
+        bool hasToken = TokenOf(context).Length > 0;
+        if (hasToken && AwaitsUsers()) return Reply.ErrorAsync(context, 503, Starting);
+        if (hasToken) context.Response.Headers.CacheControl = "no-store"; // a shared cache does not know that the header is a credential
+        var caller = Authenticate(context);
+        context.Features.Set(caller);
+        var refusal = CheckOrigin(row, caller, context) ?? Authorize(row, caller, context) ?? CheckHost(row, caller, context);
+        var log = AccessGate.IsAudited(new ClientRequest(row), isRefused: refusal is not null) ? audit() : null;
+        // Credentials that were put into the query by mistake must not reach the log.
+        var line = log is null ? null : new HttpAudit(log, context, row.Name, omitsQuery: row.Route == LoginApi.Path);
+        if (refusal is not null)
+        {
+            line?.Write(caller.Kind == CallerKind.User ? caller.Name : "", IAudit.Refused + refusal.Error);
+            return Reply.ErrorAsync(context, 403, refusal);
+        }
+        var handler = line is null ? route.Handler : _ => line.RunAsync(caller, route.Handler);
+        return hasToken && caller.Kind is CallerKind.User or CallerKind.Operator && row.Has(OperationTraits.ServesData)
+            ? AbortIfRevokedAsync(context, TokenOf(context), handler) : handler(context);
     }
 
-    private User UserOf(HttpContext context) => anyone || IsAuthorized(context) || HasValidKey(context) ? User.Unrestricted : User.Unknown;
+    private HttpCaller Authenticate(HttpContext context)
+    {
+        bool hasKey = context.Request.Headers[OperatorKey.Header].ToString() is { Length: > 0 } shown && key.Matches(shown);
+        if (IsAuthorized(context))
+        {
+            string name = context.User.Identity?.Name is { Length: > 0 } known ? known : hasKey ? IAudit.Operator : "";
+            return new HttpCaller(CallerKind.Application, name, User.Unrestricted);
+        }
+        return hasKey ? HttpCaller.Operator : Tokens.Verify(TokenOf(context)) ?? (anyone ? HttpCaller.Open : HttpCaller.None);
+    }
 
-    private string CallerName(HttpContext context) => IsAuthorized(context) && context.User.Identity?.Name is { Length: > 0 } name ? name
-        : HasValidKey(context) ? IAudit.Operator : "";
+    /// <summary>Ends an event stream or a wait for a lock when its token expires or is revoked.</summary>
+    private async Task AbortIfRevokedAsync(HttpContext context, string token, RequestDelegate handler)
+    {
+        var answer = handler(context);
+        while (!answer.IsCompleted)
+        {
+            await answer.WaitAsync(s_recheckInterval, CancellationToken.None).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (answer.IsCompleted || Tokens.Verify(token) is not null) continue;
+            context.Abort();
+            break;
+        }
+        await answer.ConfigureAwait(false);
+    }
 
-    private static ApiError? CheckOrigin(Operation row, HttpContext context)
+    private ApiError? Authorize(Operation row, HttpCaller caller, HttpContext context)
+    {
+        if (caller.Kind == CallerKind.User) return AccessGate.AuthorizeRoute(caller.User, row) is { } no ? new(no.Reason, 0) : null;
+        return AccessGate.Authorize(caller.User, new ClientRequest(row)) is null ? null
+            : TokenOf(context).Length == 0 ? OperatorRequiredError(context)
+            : new ApiError("the sign-in has expired, was revoked, or belongs to another member: sign in again", 0);
+    }
+
+    /// <summary>A rebound page has no credential, so its host name matters only if it needs none. Signing in presents one.</summary>
+    private ApiError? CheckOrigin(Operation row, HttpCaller caller, HttpContext context)
     {
         bool servesData = row.Has(OperationTraits.ServesData);
-        return (servesData || row.Writes) && IsFromAnotherSite(context)
+        if (!servesData && !row.Writes) return null;
+        bool needsNoCredential = row.Route != LoginApi.Path
+            && (caller.Kind == CallerKind.Open || (caller.Kind == CallerKind.None && row.Permission == Permission.None));
+        return SiteRules.IsFromAnotherSite(context.Request) || (needsNoCredential && Sites.MayBeRebound(context.Request))
             ? new ApiError($"a web page of another site may not {(servesData ? "read or change" : "change")} anything here", 0) : null;
     }
 
@@ -99,50 +156,20 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     /// A browser does not mark the reads of a page whose own name was made to resolve to this port. If no key is required, stored data are
     /// therefore served only under a host name that an outsider cannot own.
     /// </summary>
-    private ApiError? CheckHost(Operation row, HttpContext context)
+    private ApiError? CheckHost(Operation row, HttpCaller caller, HttpContext context)
     {
-        if (!anyone || !row.Has(OperationTraits.ServesData)) return null;
+        if (caller.Kind != CallerKind.Open || !row.Has(OperationTraits.ServesData)) return null;
         string host = context.Request.Host.Host;
-        if (IsIpOrLocalhost(host) || IsLocalName(host) || IsAuthorized(context)) return null;
-        if (IsKey(context.Request.Headers[OperatorKey.Header].ToString())) return null; // this also creates the key that the error names
+        if (Sites.IsLocalHost(host)) return null;
+        key.TryOpen(); // this creates the key that the error names
         return new ApiError($"{host} may be the name of another site: ask by the member's address, or send the content of "
             + $"{KeyLocationFor(context)} as the header {OperatorKey.Header}", 0, KeyFile: KeyFileFor(context));
     }
 
-    /// <summary>Checks for a single word, a suffix that public DNS does not serve, or a name that the operator configured.</summary>
-    private bool IsLocalName(string host) => !host.Contains('.', StringComparison.Ordinal)
-        || s_local.Any(end => host.EndsWith(end, StringComparison.OrdinalIgnoreCase))
-        || memberHosts.Contains(host, StringComparer.OrdinalIgnoreCase);
-
-    private bool HasValidKey(HttpContext context) =>
-        context.Request.Headers[OperatorKey.Header].ToString() is { Length: > 0 } shown && IsKey(shown);
-
-    private bool IsKey(string shown)
-    {
-        try
-        {
-            return key.Matches(shown);
-        }
-        catch (Exception no) when (no is IOException or UnauthorizedAccessException)
-        {
-            return false; // no key can be stored, so none is valid
-        }
-    }
+    private static string TokenOf(HttpContext context) => context.Request.Headers[SignInTokens.Header].ToString();
 
     /// <summary>Returns whether the endpoint requires authorization, which the request must then have passed.</summary>
     private static bool IsAuthorized(HttpContext context) =>
         context.GetEndpoint()?.Metadata is { } metadata
         && metadata.GetMetadata<IAuthorizeData>() is not null && metadata.GetMetadata<IAllowAnonymous>() is null;
-
-    private static bool IsFromAnotherSite(HttpContext context)
-    {
-        var headers = context.Request.Headers;
-        if (headers["Sec-Fetch-Site"].ToString() is "cross-site" or "same-site") return true;
-        string origin = headers.Origin.ToString();
-        if (origin.Length == 0) return false;
-        if (!Uri.TryCreate(origin, UriKind.Absolute, out var page) || page.Authority != context.Request.Host.Value) return true;
-        return !IsIpOrLocalhost(context.Request.Host.Host) && !IsAuthorized(context);
-    }
-
-    private static bool IsIpOrLocalhost(string host) => host == "localhost" || IPAddress.TryParse(host.Trim('[', ']'), out _);
 }

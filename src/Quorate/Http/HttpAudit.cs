@@ -8,13 +8,12 @@ namespace Quorate.Http;
 
 /// <summary>Writes the audit line of one HTTP request.</summary>
 /// <param name="what">The name of its operation.</param>
-/// <param name="who">The caller's name; the caller's address is used if it is empty.</param>
-internal sealed class HttpAudit(IAudit audit, HttpContext context, string what, string who)
+internal sealed class HttpAudit(IAudit audit, HttpContext context, string what, bool omitsQuery)
 {
     private readonly string _from =
         context.Connection.RemoteIpAddress is { } address ? new IPEndPoint(address, context.Connection.RemotePort).ToString() : "";
 
-    private string? _tracked;
+    private string? _tracked, _who;
 
     /// <summary>
     /// Awaits the change that a request makes, and takes the outcome from it. The status of an administrative response does not tell a
@@ -23,11 +22,17 @@ internal sealed class HttpAudit(IAudit audit, HttpContext context, string what, 
     public static Task TrackAsync(HttpContext context, Task change) =>
         context.Features.Get<HttpAudit>() is { } line ? AuditLog.ObserveAsync(change, outcome => line._tracked = outcome) : change;
 
+    /// <summary>Replaces the caller and the outcome in the line of a request that establishes who the caller is.</summary>
+    public static void Describe(HttpContext context, string who, string outcome)
+    {
+        if (context.Features.Get<HttpAudit>() is { } line) (line._who, line._tracked) = (who, outcome);
+    }
+
     /// <summary>Answers an authorized request, and records its outcome.</summary>
-    public async Task RunAsync(RequestDelegate answer)
+    public async Task RunAsync(HttpCaller caller, RequestDelegate answer)
     {
         string outcome = "unknown: the request ended without a response";
-        AuditLog.Caller.Value = _from;
+        AuditLog.Caller.Value = (caller.Kind == CallerKind.User ? caller.Name : IAudit.Operator, _from);
         context.Features.Set(this);
         try
         {
@@ -37,17 +42,18 @@ internal sealed class HttpAudit(IAudit audit, HttpContext context, string what, 
         }
         finally
         {
-            Write(_tracked ?? outcome);
+            Write(_who ?? caller.Name, _tracked ?? outcome);
         }
     }
 
-    public void Write(string outcome)
+    /// <param name="who">The caller's name; the caller's address is used if it is empty.</param>
+    public void Write(string who, string outcome)
     {
         var request = context.Request;
         string version = context.Response.Headers.ETag.ToString().Trim('"');
         long zxid = long.TryParse(version, NumberStyles.None, CultureInfo.InvariantCulture, out long parsed) ? parsed : 0;
         audit.Changed(new AuditedChange(who.Length > 0 ? who : _from, _from, what,
-            $"{request.PathBase}{request.Path}{request.QueryString}", outcome, zxid));
+            $"{request.PathBase}{request.Path}{(omitsQuery ? default : request.QueryString)}", outcome, zxid));
     }
 
     private static string OutcomeOf(int status) => status < StatusCodes.Status300MultipleChoices ? IAudit.Done

@@ -34,5 +34,8 @@ internal sealed record HttpCaller(CallerKind Kind, string Name, User User)
 
     public bool MayAdminister => User.Rights.Allows(Right.Administer, []);
 
+    /// <summary>Creates the caller for a user that has signed in. Its name cannot be mistaken for the holder of the key.</summary>
+    public static HttpCaller For(User user) => new(CallerKind.User, user.Name == IAudit.Operator ? "user " + user.Name : user.Name, user);
+
     public static HttpCaller Of(HttpContext context) => context.Features.Get<HttpCaller>() ?? None;
 }

@@ -1,6 +1,7 @@
 using Microsoft.AspNetCore.Http;
 using Quorate.Hosting;
 using Quorate.Http.Data;
+using Quorate.Http.SignIn;
 using Quorate.Shell;
 
 namespace Quorate.Http;
@@ -22,8 +23,9 @@ internal static class MemberHttp
             RingGroup r => new RingApi(r).Routes,
             _ => OfTree((QuorateMember)member),
         };
-        HttpRoute[] below = [.. routes, .. Common(member, MetricsOf(member))];
         var access = HttpAccess.Of(member, OptionsOf(member));
+        var login = new LoginApi(access, OptionsOf(member), () => (member as QuorateMember)?.Users);
+        HttpRoute[] below = [.. routes, login.Route, .. Common(member, MetricsOf(member))];
         return [.. below.Prepend(new HttpRoute("/", new StatusPage(below).HandleAsync)).Select(access.Guard)];
     }
 

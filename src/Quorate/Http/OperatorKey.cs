@@ -23,14 +23,7 @@ internal sealed class OperatorKey(string directory)
     public static void Prepare(QuorateOptions options)
     {
         if (Hosting.AuthenticationSettings.IsHttpOpen(options) || options.Storage == "memory") return;
-        try
-        {
-            new OperatorKey(options.Data).Open();
-        }
-        catch (Exception no) when (no is IOException or UnauthorizedAccessException)
-        {
-            // The error is reported when a request needs the key.
-        }
+        new OperatorKey(options.Data).TryOpen(); // an error is reported when a request needs the key
     }
 
     /// <summary>
@@ -53,6 +46,19 @@ internal sealed class OperatorKey(string directory)
         }
     }
 
+    /// <summary>Reads or creates the key. Returns null if it cannot be stored.</summary>
+    public string? TryOpen()
+    {
+        try
+        {
+            return Open();
+        }
+        catch (Exception no) when (no is IOException or UnauthorizedAccessException)
+        {
+            return null;
+        }
+    }
+
     public bool Matches(string shown) =>
-        CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(shown.Trim()), Encoding.UTF8.GetBytes(Open()));
+        TryOpen() is { } key && CryptographicOperations.FixedTimeEquals(Encoding.UTF8.GetBytes(shown.Trim()), Encoding.UTF8.GetBytes(key));
 }

@@ -26,8 +26,8 @@ public static class QuorateEndpoints
     /// <exception cref="InvalidOperationException">No member is registered.</exception>
     /// <remarks>
     /// Any caller can read the status, health and metrics. By default, a caller that makes changes or accesses data needs the operator key
-    /// from the member's data directory. Alternatively, the application can authorize callers, as in
-    /// <c>app.MapQuorate().RequireAuthorization("operators")</c>.
+    /// from the member's data directory, or signs in as one of its users (see <see cref="Quorate.QuorateOptions.HttpChanges"/>).
+    /// Alternatively, the application can authorize callers, as in <c>app.MapQuorate().RequireAuthorization("operators")</c>.
     /// </remarks>
     public static IEndpointConventionBuilder MapQuorate(this IEndpointRouteBuilder endpoints, string prefix = DefaultPrefix)
     {

@@ -40,8 +40,8 @@ internal sealed class AuditLog : IAudit
         _writing = Task.Run(WriteAsync);
     }
 
-    /// <summary>The address of the HTTP client on whose behalf the current task runs; null for a call from the application.</summary>
-    public static AsyncLocal<string?> Caller { get; } = new();
+    /// <summary>The HTTP client on whose behalf the current task runs; null for a call from the application.</summary>
+    public static AsyncLocal<(string Who, string From)?> Caller { get; } = new();
 
     /// <summary>Returns whether the file is in the data directory, which the member creates if it is missing.</summary>
     public static bool IsInDataDirectory(QuorateOptions options) => options.AuditLog.Length > 0
@@ -51,7 +51,8 @@ internal sealed class AuditLog : IAudit
 
     /// <summary>Audits a change that an operator or the embedding application requested.</summary>
     public static Task RecordAsync(AuditLog? audit, string what, string name, Task change) =>
-        ObserveAsync(change, outcome => audit?.Changed(new AuditedChange(IAudit.Operator, Caller.Value ?? "", what, name, outcome)));
+        ObserveAsync(change, outcome => audit?.Changed(
+            new AuditedChange(Caller.Value?.Who ?? IAudit.Operator, Caller.Value?.From ?? "", what, name, outcome)));
 
     /// <summary>Awaits an operator's change, and reports its outcome in the words of the audit log. Failures are thrown as well.</summary>
     public static async Task ObserveAsync(Task change, Action<string> report)

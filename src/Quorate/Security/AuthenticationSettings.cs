@@ -38,6 +38,21 @@ internal static class AuthenticationSettings
     public static bool IsHttpOpen(QuorateOptions options) =>
         options.HttpChanges == "anyone" && AnonymousAccessOf(options) == AnonymousAccess.Unrestricted;
 
+    /// <summary>
+    /// Returns the default of httpChanges for a protected member. If clients need a certificate, a password alone must not be enough over
+    /// HTTP, which never asks for one.
+    /// </summary>
+    public static string DefaultHttpChanges(QuorateOptions options) => options.Users.Length == 0
+        || (RequiresTls(options) && options.ClientCertificateMode == Wire.Tls.ClientCertificatePolicy.Need) ? "operator" : "users";
+
+    /// <summary>Returns whether users may sign in over HTTP with their passwords.</summary>
+    public static bool AllowsHttpUsers(QuorateOptions options) =>
+        options.Users.Length > 0 && (options.HttpChanges == "users" || IsHttpOpen(options));
+
+    /// <summary>Returns whether clients on other machines can reach only the TLS client port.</summary>
+    public static bool RequiresTls(QuorateOptions options) =>
+        options.SecureClientPort.Length > 0 && Address.Parse(options.ZooKeeper, out _) is not { IsLoopback: false };
+
     /// <summary>Returns whether every client must prove an identity. Any client can satisfy the schemes ip and digest.</summary>
     public static bool RequiresProof(CompatibilityOptions given) =>
         ListOf(given.RequiredAuthSchemes) is [_, ..] required && Array.TrueForAll(required, static scheme => scheme is "sasl" or "x509");

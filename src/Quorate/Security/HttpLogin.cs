@@ -11,12 +11,21 @@ namespace Quorate.Hosting;
 /// </summary>
 internal sealed class HttpLogin
 {
+    private const string DelegationPrefix = "(http):on-behalf:";
+
     public string Password { get; } = Convert.ToHexString(RandomNumberGenerator.GetBytes(32));
+
+    /// <summary>Gets the password with which this member logs in under the name of a user that has signed in over HTTP.</summary>
+    public string DelegatedPassword => DelegationPrefix + Password;
 
     public string Hash => HashOf(Password);
 
     /// <summary>The member whose peers may log in as well.</summary>
     public Member? Member { get; set; }
+
+    /// <summary>Returns the member's password within a <see cref="DelegatedPassword"/>, or null for any other password.</summary>
+    public static string? DelegatorOf(string password) =>
+        password.StartsWith(DelegationPrefix, StringComparison.Ordinal) ? password[DelegationPrefix.Length..] : null;
 
     /// <summary>Verifies a password on the event loop. While some member is not linked, its password may merely be unknown here.</summary>
     public LoginResult Verify(string password)

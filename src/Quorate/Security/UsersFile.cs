@@ -14,7 +14,7 @@ internal sealed class UsersFile : IUsers
     private readonly Action<Action> _post;
     private readonly PasswordVerifier _verifier;
     private readonly Lock _reloadLock = new();
-    private Dictionary<string, User> _users;
+    private volatile Dictionary<string, User> _users;
 
     /// <summary>The file's content at the previous check, and the content that was last applied or reported as unusable.</summary>
     private Content _seen, _handled;
@@ -38,10 +38,31 @@ internal sealed class UsersFile : IUsers
 
     public User? Find(string name) => name == Member ? User.Member : _users.GetValueOrDefault(name);
 
+    /// <summary>Finds a user that may sign in over HTTP. It can be called on any thread.</summary>
+    public User? FindForSignIn(string name) =>
+        name is not (Member or IUsers.Anyone) && Find(name) is { Proof: Proof.Password } user ? user : null;
+
     public void Verify(PasswordCheck check)
     {
         if (check.Name == Member) _post(() => check.Completed(Http.Verify(check.Password)));
+        else if (HttpLogin.DelegatorOf(check.Password) is { } password) _post(() => check.Completed(VerifyDelegated(check, password)));
         else _verifier.Verify(check);
+    }
+
+    /// <summary>Verifies a user's own password, in the same queue as the logins of the client port.</summary>
+    public async Task<LoginResult> VerifyAsync(string name, User? user, string password, CancellationToken cancellationToken)
+    {
+        var result = new TaskCompletionSource<LoginResult>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var check = new PasswordCheck(name, user, password, result.SetResult);
+        _verifier.Verify(check);
+        try
+        {
+            return await result.Task.WaitAsync(cancellationToken).ConfigureAwait(false);
+        }
+        finally
+        {
+            Cancel(check);
+        }
     }
 
     public void Cancel(PasswordCheck check) => _verifier.Cancel(check);
@@ -94,6 +115,13 @@ internal sealed class UsersFile : IUsers
                 $"users: {path} line {number}: {(user is null ? wrong : user.Name + " appears twice")}"));
         }
         return users;
+    }
+
+    /// <summary>Checks the member's password first, so that only a member learns whether the user exists.</summary>
+    private LoginResult VerifyDelegated(PasswordCheck check, string memberPassword)
+    {
+        var result = Http.Verify(memberPassword);
+        return result == LoginResult.Accepted && check.User is null ? LoginResult.Rejected : result;
     }
 
     private Dictionary<string, User> Adopt(Dictionary<string, UserLine> lines)

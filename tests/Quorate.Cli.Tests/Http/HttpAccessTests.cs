@@ -20,6 +20,7 @@ public sealed class HttpAccessTests : IDisposable, IAudit
     /// <summary>What docs/security.md opens to every caller. It is written out here, so that a wrong row fails the matrix.</summary>
     private static readonly string[] s_openReads =
     [
+        "/api/login",
         "/", "/health", "/health/live", "/health/ready", "/health/safe-to-stop", "/metrics", "/api/status", "/api/members", "/api/groups",
         "/api/openapi.json", "/registers/" + HttpRoute.CatchAll, "/ring",
     ];
@@ -53,7 +54,8 @@ public sealed class HttpAccessTests : IDisposable, IAudit
         foreach (var row in Rows)
         {
             bool reads = row.Method is "GET" or "HEAD", ran = false;
-            bool isOpen = reads ? s_openReads.Contains(row.Route) : row.Route == "/api/members/keys" && caller != "foreign page";
+            bool isOpen = reads ? s_openReads.Contains(row.Route)
+                : row.Route is "/api/members/keys" or "/api/login" && caller != "foreign page";
             bool allowed = isOpen || who.Length > 0;
             _lines.Clear();
             var context = Request(row.Method);

@@ -37,10 +37,11 @@ internal sealed class MapWatch(MemberClient member, DataRequestRunner answers)
         string prefix = context.Request.Query["prefix"].ToString();
         if (path.Key is not null) throw new FormatException("a single entry cannot be watched: use /api/maps/NAME?prefix=KEY");
 
-        // An outage is reported now. Once the watch has started, it continues through outages of any length.
+        // An outage or a missing permission is reported now. Once the watch has started, it continues through outages of any length.
         var map = await MapApi.OpenAsync(context, member, path.Name).ConfigureAwait(false);
         var range = map.RangeOf(prefix);
-        if (map.Rows.Client.Group.Layout is not null) await map.Rows.CheckPartitionsAsync(default).ConfigureAwait(false);
+        if (map.Rows.Client.Group.Layout is not null || HttpCaller.Of(context).Kind == CallerKind.User)
+            await map.Rows.CheckPartitionsAsync(default).ConfigureAwait(false);
         context.Response.ContentType = ContentType;
         context.Response.Headers.CacheControl = "no-store";
         context.Response.Headers[ProxyBuffering] = "no";

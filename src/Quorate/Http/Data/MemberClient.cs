@@ -7,33 +7,29 @@ using Quorate.Wire;
 namespace Quorate.Http.Data;
 
 /// <summary>
-/// The client through which a member handles HTTP data requests. It keeps them off the event loop and reaches partitions at other members.
-/// It is created on first use and disposed when the member stops.
+/// The clients through which a member handles HTTP data requests. They keep the requests off the event loop and reach partitions at other
+/// members. A signed-in user has a client of its own, so the access gate authorizes and audits each typed request as that user.
 /// </summary>
 internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
 {
+    private static readonly TimeSpan s_sweepInterval = TimeSpan.FromSeconds(30);
+
     private readonly Lock _gate = new();
     private ConnectedClient? _client;
+    private UserClients<ConnectedClient>? _userClients;
+    private Timer? _sweeper;
+    private Task? _disposal;
 
+    /// <summary>Returns a client with the caller's permissions. It may be used until the response ends.</summary>
     public ConnectedClient Open(HttpContext context)
     {
         lock (_gate)
         {
-            if (_client is not null) return _client;
-            bool hasPlainPort = member.ZooKeeper.Length > 0;
-            string address = hasPlainPort ? member.ZooKeeper : member.SecureClients;
-            if (address.Length == 0 || member.Ended.IsCompleted)
-                throw new QuorateUnavailableException("this member is not running");
-            var options = new QuorateClientOptions
-            {
-                ConnectionString = ToConnectAddress(address), ClientName = "HTTP of " + address, IsHidden = true,
-                Tls = hasPlainPort ? null : MemberRunner.Of(member).Tls!.AsClient(),
-            };
-            if (member.InternalPassword is { } password) (options.User, options.Password) = (UsersFile.Member, password);
-            _client = new ConnectedClient(ConnectionString.Apply(options));
-            member.Ended.ContinueWith(_ => DisposeAsync().AsTask(), CancellationToken.None, TaskContinuationOptions.None,
-                TaskScheduler.Default);
-            return _client;
+            if (HttpCaller.Of(context) is not { Kind: CallerKind.User, User: var user })
+                return _client ??= Connect(UsersFile.Member, member.InternalPassword);
+            var lease = (_userClients ??= CreateUserClients(member.Users!)).Rent(user);
+            context.Response.RegisterForDispose(lease);
+            return lease.Client;
         }
     }
 
@@ -44,7 +40,12 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
         return Open(context).GetGroup(name.Length == 0 ? GroupRow.DefaultName : name) as ConnectedGroup ?? Open(context).DefaultGroup;
     }
 
-    public ValueTask DisposeAsync() => _client?.DisposeAsync() ?? default;
+    public async ValueTask DisposeAsync()
+    {
+        lock (_gate) _sweeper?.Dispose();
+        await Task.WhenAll((_client?.DisposeAsync() ?? default).AsTask(), (_userClients?.DisposeAsync() ?? default).AsTask())
+            .ConfigureAwait(false);
+    }
 
     /// <summary>Replaces a wildcard listen address with the loopback address.</summary>
     public static string ToConnectAddress(string bound) => Address.Parse(bound, out _) switch
@@ -53,4 +54,29 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
         { Host: "::" } all => (all with { Host = "::1" }).ToString(),
         _ => bound,
     };
+
+    private UserClients<ConnectedClient> CreateUserClients(UsersFile users)
+    {
+        var clients = new UserClients<ConnectedClient>(user => Connect(user.Name, users.Http.DelegatedPassword), TimeProvider.System);
+        void Sweep(object? state) => clients.Sweep(users.FindForSignIn);
+        users.Changed += () => ThreadPool.QueueUserWorkItem(Sweep);
+        _sweeper = new Timer(Sweep, null, s_sweepInterval, s_sweepInterval);
+        return clients;
+    }
+
+    private ConnectedClient Connect(string user, string? password)
+    {
+        bool hasPlainPort = member.ZooKeeper.Length > 0;
+        string address = hasPlainPort ? member.ZooKeeper : member.SecureClients;
+        if (address.Length == 0 || member.Ended.IsCompleted) throw new QuorateUnavailableException("this member is not running");
+        var options = new QuorateClientOptions
+        {
+            ConnectionString = ToConnectAddress(address), ClientName = "HTTP of " + address, IsHidden = true,
+            Tls = hasPlainPort ? null : MemberRunner.Of(member).Tls!.AsClient(),
+        };
+        if (password is not null) (options.User, options.Password) = (user, password);
+        _disposal ??= member.Ended.ContinueWith(_ => DisposeAsync().AsTask(), CancellationToken.None, TaskContinuationOptions.None,
+            TaskScheduler.Default);
+        return new ConnectedClient(ConnectionString.Apply(options));
+    }
 }

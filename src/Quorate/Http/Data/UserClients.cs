@@ -1,0 +1,82 @@
+using Quorate.Typed;
+
+namespace Quorate.Http.Data;
+
+/// <summary>Keeps one client for each user that is active over HTTP (access.md §4.2).</summary>
+/// <param name="connect">Creates a client that is logged in as the user.</param>
+internal sealed class UserClients<TClient>(Func<User, TClient> connect, TimeProvider time) : IAsyncDisposable
+    where TClient : IAsyncDisposable
+{
+    /// <summary>Each client has a thread, and its connections count against maxClientCnxns for the member's address.</summary>
+    public const int MaxClients = 16, IdleMinutes = 2;
+
+    private readonly Lock _lock = new();
+    private readonly List<Entry> _entries = [];
+
+    /// <summary>Gets the user's client, which is kept until the returned lease is disposed or the user is revoked.</summary>
+    /// <exception cref="QuorateUnavailableException">Too many other users have requests in progress.</exception>
+    public Lease Rent(User user)
+    {
+        lock (_lock)
+        {
+            var entry = _entries.Find(known => known.User.Name == user.Name && known.User.Secret == user.Secret) ?? Add(user);
+            entry.Requests++;
+            return new Lease(entry.Client, () =>
+            {
+                lock (_lock) (entry.Requests, entry.LastUse) = (entry.Requests - 1, time.GetUtcNow());
+            });
+        }
+    }
+
+    /// <summary>Closes idle clients, and the clients of users that were removed or have a new password.</summary>
+    public void Sweep(Func<string, User?> findUser)
+    {
+        var idleSince = time.GetUtcNow().AddMinutes(-IdleMinutes);
+        lock (_lock)
+        {
+            _entries.FindAll(entry => findUser(entry.User.Name)?.Secret != entry.User.Secret
+                || (entry.Requests == 0 && entry.LastUse <= idleSince)).ForEach(Close);
+        }
+    }
+
+    public ValueTask DisposeAsync()
+    {
+        lock (_lock) return new(Task.WhenAll(_entries.ToArray().Select(CloseAsync)));
+    }
+
+    private Entry Add(User user)
+    {
+        if (_entries.Count == MaxClients)
+        {
+            Close(_entries.Where(static entry => entry.Requests == 0).MinBy(static entry => entry.LastUse)
+                ?? throw new QuorateUnavailableException(
+                    $"too many users have requests in progress (limit {MaxClients}); nothing was changed, so try again"));
+        }
+        _entries.Add(new Entry(user, connect(user)));
+        return _entries[^1];
+    }
+
+    private void Close(Entry entry) => _ = CloseAsync(entry);
+
+    private Task CloseAsync(Entry entry)
+    {
+        _entries.Remove(entry);
+        return entry.Client.DisposeAsync().AsTask();
+    }
+
+    /// <summary>One request's use of a client.</summary>
+    public sealed class Lease(TClient client, Action release) : IDisposable
+    {
+        public TClient Client => client;
+
+        public void Dispose() => release();
+    }
+
+    private sealed class Entry(User user, TClient client)
+    {
+        public User User => user;
+        public TClient Client => client;
+        public int Requests { get; set; }
+        public DateTimeOffset LastUse { get; set; }
+    }
+}
