@@ -1,5 +1,6 @@
 using Microsoft.AspNetCore.Http;
 using Quorate.Http;
+using Quorate.Http.WebConsole;
 
 namespace Quorate.Cli.Http;
 
@@ -10,7 +11,7 @@ internal sealed class PlainRouter(IReadOnlyList<HttpRoute> routes)
     {
         string path = context.Request.Path.Value is { Length: > 0 } asked ? asked : "/";
         HttpRoute[] there = [.. routes.Where(r => Matches(r, path))];
-        if (there.Length == 0) return Reply.TextAsync(context, 404, StatusPage.ListRoutes(routes));
+        if (there.Length == 0) return Reply.TextAsync(context, 404, ConsolePage.ListRoutes(routes));
         if (there.FirstOrDefault(r => r.Methods.Contains(context.Request.Method)) is not { } route)
         {
             context.Response.Headers.Allow = string.Join(", ", there.SelectMany(r => r.Methods));

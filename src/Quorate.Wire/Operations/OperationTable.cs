@@ -274,6 +274,7 @@ internal static class OperationTable
 
         private void HttpMonitoring()
         {
+            Http("/console/{**key}", Permission.None, None, HttpVerb.Get, HttpVerb.Head);
             foreach (string route in (string[])["/health", "/health/live", "/health/ready", "/metrics"])
                 Http(route, Permission.None, Probe, HttpVerb.Get, HttpVerb.Head);
             string[] others = ["/", "/health/safe-to-stop", "/api/status", "/api/members", "/api/groups", "/api/openapi.json"];

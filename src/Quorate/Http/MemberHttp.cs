@@ -2,6 +2,7 @@ using Microsoft.AspNetCore.Http;
 using Quorate.Hosting;
 using Quorate.Http.Data;
 using Quorate.Http.SignIn;
+using Quorate.Http.WebConsole;
 using Quorate.Shell;
 
 namespace Quorate.Http;
@@ -26,7 +27,7 @@ internal static class MemberHttp
         var access = HttpAccess.Of(member, OptionsOf(member));
         var login = new LoginApi(access, OptionsOf(member), () => (member as QuorateMember)?.Users);
         HttpRoute[] below = [.. routes, login.Route, .. Common(member, MetricsOf(member))];
-        return [.. below.Prepend(new HttpRoute("/", new StatusPage(below).HandleAsync)).Select(access.Guard)];
+        return [.. new ConsolePage(below).Routes.Concat(below).Select(access.Guard)];
     }
 
     private static HttpRoute[] OfTree(QuorateMember member) =>

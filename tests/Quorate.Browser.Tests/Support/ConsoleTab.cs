@@ -1,0 +1,102 @@
+using System.Collections.Concurrent;
+using Deque.AxeCore.Playwright;
+
+namespace Quorate.Browser.Tests.Support;
+
+/// <summary>
+/// A Chromium tab with its own storage. Disposing it fails the test if the page threw an exception or violated its security policy.
+/// </summary>
+internal sealed class ConsoleTab : IAsyncDisposable
+{
+    /// <summary>The browser that all tests share. It exits with the test process.</summary>
+    private static readonly Lazy<Task<IBrowser>> s_browser = new(LaunchAsync);
+
+    private readonly ConcurrentQueue<string> _errors = new();
+
+    private ConsoleTab(IPage page)
+    {
+        Page = page;
+        page.PageError += (_, error) => _errors.Enqueue(error);
+        page.Console += (_, message) =>
+        {
+            if (message.Text.Contains("Content Security Policy", StringComparison.Ordinal)) _errors.Enqueue(message.Text);
+        };
+    }
+
+    public IPage Page { get; }
+
+    public ILocator Main => Page.GetByRole(AriaRole.Main);
+
+    /// <summary>Gets the topmost dialog.</summary>
+    public ILocator Dialog => Page.Locator("dialog[open]").Last;
+
+    /// <summary>Opens a tab. With QUORATE_CONSOLE_FROM_SOURCE=1, it loads scripts and styles from the source tree.</summary>
+    public static async Task<ConsoleTab> OpenAsync(string url)
+    {
+        var tab = new ConsoleTab(await (await NewContextAsync()).NewPageAsync());
+        if (Environment.GetEnvironmentVariable("QUORATE_CONSOLE_FROM_SOURCE") == "1")
+            await tab.Page.RouteAsync("**/console/*/**", route => route.FulfillAsync(new()
+            {
+                Path = Path.Join(Programs.Repository, "src/Quorate/Http/WebConsole/assets",
+                    route.Request.Url.Split("/console/")[^1].Split('/', 2)[1]),
+            }));
+        await tab.Page.GotoAsync(url);
+        return tab;
+    }
+
+    public static async Task<IBrowserContext> NewContextAsync() => await (await s_browser.Value).NewContextAsync(new()
+    {
+        ViewportSize = new() { Width = 1280, Height = 800 }, ReducedMotion = ReducedMotion.Reduce, IgnoreHTTPSErrors = true,
+    });
+
+    public ILocator Button(string name) => Page.GetByRole(AriaRole.Button, new() { Name = name, Exact = true });
+
+    public ILocator Link(string name) => Page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true });
+
+    public ILocator Field(string label) => Page.GetByLabel(label, new() { Exact = true });
+
+    public ILocator Row(string text) => Main.GetByRole(AriaRole.Row).Filter(new() { HasText = text });
+
+    /// <summary>Clicks a button of the topmost dialog.</summary>
+    public Task ChooseAsync(string name) => Dialog.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }).ClickAsync();
+
+    /// <summary>
+    /// Checks accessibility in both themes, and that the page fits a phone. If QUORATE_SCREENSHOTS names a folder, saves screenshots there.
+    /// </summary>
+    public async Task CheckAppearanceAsync(string name)
+    {
+        await Page.SetViewportSizeAsync(375, 800);
+        await SaveScreenshotAsync(name + "-narrow");
+        await Page.WaitForFunctionAsync("() => document.documentElement.scrollWidth <= innerWidth");
+        await Page.SetViewportSizeAsync(1280, 800);
+        foreach (var (theme, scheme) in new[] { ("dark", ColorScheme.Dark), ("light", ColorScheme.Light) })
+        {
+            await Page.EmulateMediaAsync(new() { ColorScheme = scheme });
+            await SaveScreenshotAsync($"{name}-{theme}");
+            string[] problems = [.. (await Page.RunAxe()).Violations.Select(v => $"{v.Id}: {v.Help}: {v.Nodes[0].Html}")];
+            Assert.True(problems.Length == 0, $"{name} is not accessible in the {theme} theme:\n{string.Join('\n', problems)}");
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await Page.Context.CloseAsync();
+        Assert.True(_errors.IsEmpty, string.Join('\n', _errors));
+    }
+
+    private async Task SaveScreenshotAsync(string name)
+    {
+        if (Environment.GetEnvironmentVariable("QUORATE_SCREENSHOTS") is { Length: > 0 } folder)
+            await Page.ScreenshotAsync(new() { Path = Path.Join(folder, name + ".png"), FullPage = true, Caret = ScreenshotCaret.Initial });
+    }
+
+    private static async Task<IBrowser> LaunchAsync()
+    {
+        SetDefaultExpectTimeout(30_000);
+        return await (await Playwright.CreateAsync()).Chromium.LaunchAsync(new()
+        {
+            ExecutablePath = Programs.Chromium,
+            Args = ["--disable-gpu", "--host-resolver-rules=MAP *.test 127.0.0.1, MAP * ~NOTFOUND, EXCLUDE 127.0.0.1, EXCLUDE localhost"],
+        });
+    }
+}

@@ -1,0 +1,37 @@
+using System.Runtime.CompilerServices;
+
+namespace Quorate.Browser.Tests.Support;
+
+/// <summary>Finds the programs and files that the tests need.</summary>
+internal static class Programs
+{
+    public static string? Chromium { get; } = Find("chromium", "chromium-browser", "google-chrome");
+
+    public static string Repository { get; } = Path.GetFullPath(Path.Join(ThisFile(), "../../../.."));
+
+    public static string? Find(params string[] names) => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+        .SelectMany(folder => names.Select(name => Path.Join(folder, name))).FirstOrDefault(File.Exists);
+
+    private static string ThisFile([CallerFilePath] string path = "") => path;
+}
+
+/// <summary>Marks a test that needs Chromium, which ./test installs where it can.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class BrowserFactAttribute : FactAttribute
+{
+    public BrowserFactAttribute() => Skip = Programs.Chromium is null ? "there is no chromium on the PATH" : null;
+}
+
+/// <inheritdoc cref="BrowserFactAttribute"/>
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class BrowserTheoryAttribute : TheoryAttribute
+{
+    public BrowserTheoryAttribute() => Skip = new BrowserFactAttribute().Skip;
+}
+
+/// <summary>Marks a test that needs Node.js.</summary>
+[AttributeUsage(AttributeTargets.Method)]
+public sealed class NodeFactAttribute : FactAttribute
+{
+    public NodeFactAttribute() => Skip = Programs.Find("npm") is null ? "there is no npm on the PATH" : null;
+}
