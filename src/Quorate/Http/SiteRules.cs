@@ -13,7 +13,7 @@ internal sealed class SiteRules(IReadOnlyCollection<string> memberHosts)
     /// <summary>Suffixes that public DNS does not serve (RFC 6762, RFC 8375, ICANN's .internal, and Kubernetes services).</summary>
     private static readonly string[] s_local = [".local", ".internal", ".localhost", ".home.arpa", ".svc"];
 
-    /// <summary>Checks for a foreign origin. A proxy may replace the Host header, so the browser's own comparison takes precedence.</summary>
+    /// <summary>Checks for a foreign origin. A proxy may replace the Host header, so the browser's comparison takes precedence.</summary>
     public static bool IsFromAnotherSite(HttpRequest request)
     {
         if (FetchSiteOf(request) is "cross-site" or "same-site") return true;

@@ -39,7 +39,8 @@ internal sealed class SignInTokens(OperatorKey key, Func<string, User?> findUser
 
     /// <summary>Revokes a token, unless it is already invalid.</summary>
     /// <returns><see langword="false"/> if the revocation could not be stored, and may last only until the member restarts.</returns>
-    public bool Revoke(string token) => Read(token) is not var (user, expiry) || _signOuts.Add(user.Name, expiry, time.GetUtcNow().UtcTicks);
+    public bool Revoke(string token) =>
+        Read(token) is not var (user, expiry) || _signOuts.Add(user.Name, expiry, time.GetUtcNow().UtcTicks);
 
     private (User User, long Expiry)? Read(string token)
     {

@@ -26,7 +26,7 @@ internal sealed class SignOuts(string directory)
         }
     }
 
-    /// <summary>Checks whether a token was signed out. If the file exists but cannot be read, this throws and no token is accepted.</summary>
+    /// <summary>Checks whether a token was signed out. If the file exists but cannot be read, this throws.</summary>
     public bool Contains(string name, long expiry)
     {
         var expiries = Expiries[name];

@@ -13,6 +13,7 @@ export interface Identity {
   kind: 'open' | 'application' | 'operator' | 'user' | 'none';
   mayAdminister: boolean;
   methods: string[];
+  notice: string | null;
 }
 
 /** The fields of /api/status that the console uses. */
