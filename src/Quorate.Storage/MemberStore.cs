@@ -10,6 +10,7 @@ internal sealed partial class MemberStore : IDisposable
     private readonly IDisposable? _lock;
     private readonly string _root;
     private readonly IEventLog _eventLog;
+    private DiskException? _preallocationFailure;
     private Instant _now;
 
     private MemberStore(IDisk disk, string root, IDisposable? held, IdentityFile identity, Journal journal, SnapshotStore snapshots, bool fresh, IEventLog eventLog)
@@ -45,7 +46,7 @@ internal sealed partial class MemberStore : IDisposable
         : Snapshots.ConfigurationOf(partition, Snapshots.Newest(partition))?.Configuration;
 
     /// <summary>Gets the failure of a journal or identity write, after which the member must stop (storage.md §2.5, §6.1).</summary>
-    public DiskException? Failed => Journal.Failed ?? IdentityWriter.Failed ?? Mapped?.Failed;
+    public DiskException? Failed => Journal.Failed ?? IdentityWriter.Failed ?? Mapped?.Failed ?? _preallocationFailure;
 
     /// <summary>Gets the number of the newest durable batch. It only increases, even across restarts.</summary>
     public ulong Written => Journal.DurableNumber;
@@ -220,8 +221,15 @@ internal sealed partial class MemberStore : IDisposable
     private void TakeCompletions()
     {
         while (_disk.TryComplete(out var work))
+        {
+            if (work is PreallocationWork { DeviceFailure: { } failure })
+            {
+                _preallocationFailure = failure;
+                _eventLog.Log(LogEvent.DiskFailed, 3, $"a preallocated file could not be written: {failure.Message}; this member stops");
+            }
             if (!ForwardToMapped(work) && !Journal.Complete(work) && !IdentityWriter.Complete(work) && !CompleteAssignments(work)
                 && _gossipGroups?.Complete(work, _now) != true) Snapshots.Complete(work);
+        }
         Mapped?.TakeCompletions();
     }
 

@@ -62,7 +62,7 @@ internal sealed class JournalWrite(bool sync) : DiskWork
 /// <summary>
 /// Creates a segment: fills it with zeros and syncs it under a temporary name, renames it, and syncs the directory (storage.md §6.1).
 /// </summary>
-internal sealed class CreateSegmentWork(string folder, ulong number, int length, StorageLevel level) : DiskWork
+internal sealed class CreateSegmentWork(string folder, ulong number, int length, StorageLevel level) : PreallocationWork
 {
     private const int PieceBytes = 1024 * 1024;
 
@@ -77,6 +77,7 @@ internal sealed class CreateSegmentWork(string folder, ulong number, int length,
             if (level != StorageLevel.Memory) file.Allocate(length);
             if (level == StorageLevel.Disk)
             {
+                IsWriting = true;
                 var piece = new byte[Math.Min(PieceBytes, length)];
                 for (int at = 0; at < length; at += piece.Length)
                 {
@@ -84,6 +85,7 @@ internal sealed class CreateSegmentWork(string folder, ulong number, int length,
                     if (disk.Throttle(piece.Length)) file.Sync();
                 }
                 file.Sync();
+                IsWriting = false;
             }
             disk.Rename(part, path);
 #if MUTANTS

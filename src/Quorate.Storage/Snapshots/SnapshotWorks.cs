@@ -109,7 +109,7 @@ internal sealed class PurgeSnapshotsWork(string folder, int partition) : DiskWor
 }
 
 /// <summary>Allocates the reserve up to the required size, without writing to it (storage.md §3.3).</summary>
-internal sealed class GrowReserveWork(string folder, FormerSnapshot? former, IDiskFile? file, long bytes) : DiskWork
+internal sealed class GrowReserveWork(string folder, FormerSnapshot? former, IDiskFile? file, long bytes) : PreallocationWork
 {
     public long Bytes { get; } = bytes;
     public IDiskFile? File { get; private set; } = file;
@@ -129,6 +129,7 @@ internal sealed class GrowReserveWork(string folder, FormerSnapshot? former, IDi
         File ??= disk.Open(path, create: true);
         Reached = File.Length;
         File.Allocate(Bytes);
+        IsWriting = true;
         File.Sync();
     }
 }

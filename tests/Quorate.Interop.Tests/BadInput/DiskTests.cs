@@ -84,7 +84,7 @@ public sealed class DiskTests(ITestOutputHelper output)
         Assert.True(acknowledged < 400, "no sync failed: strace did not reach the member, or its syncs are other calls");
         Assert.True(e[0].Child!.WaitForExit(10), "a failed sync did not stop the member\n" + e.Words());
         Assert.NotEqual(0, e[0].Child!.ExitCode);
-        Assert.Contains("segment", e[0].Child!.ErrText, StringComparison.OrdinalIgnoreCase);
+        Assert.Matches("(segment|reserve).*Input/output error", e[0].Child!.ErrText); // preallocation may be the first to sync
         e[0].Start();
         e[0].WaitUntilServing(30);
         using var again = new RawSession(e[0].Port);

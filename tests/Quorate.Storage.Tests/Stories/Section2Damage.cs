@@ -242,6 +242,28 @@ public class Section2Damage
         Assert.Equal(durable, g.Log.Durable);
     }
 
+    [Theory]
+    [InlineData(".segment.part", DiskFailure.Broken), InlineData("reserve", DiskFailure.Broken)]
+    [InlineData(".segment.part", DiskFailure.Full), InlineData("reserve", DiskFailure.Full)]
+    public void A_failed_sync_of_a_preallocated_file_stops_the_member_unless_the_disk_is_only_full(string file, DiskFailure failure)
+    {
+        var g = Filled(entries: 3);
+        g.Kill();
+        g.Open(); // until it is reopened, a segment in use keeps the name under which it was created
+        bool hasFailed = false;
+        g.Sim!.Struck += _ => hasFailed = true;
+        g.Sim.FailOnce(SimDiskOp.Sync, 0, failure, file);
+        for (int i = 4; i < 1_000 && !hasFailed; i++)
+        {
+            g.Append(i, 3, new string('x', 2_000));
+            g.Log.SnapshotDue(i * 2_000);
+            g.Pump(1_000);
+        }
+        for (int i = 0; i < 10; i++) g.Pump(1_000);
+        Assert.True(hasFailed);
+        Assert.Equal(failure == DiskFailure.Broken, g.Store.Failed is not null);
+    }
+
     [Theory, InlineData("rules"), InlineData("groups"), InlineData("abandon")]
     public void A_failed_write_of_the_identity_stops_the_member_without_an_exception(string change)
     {
