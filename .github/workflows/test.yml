@@ -33,7 +33,7 @@ jobs:
         arguments: >-
           ${{ fromJSON(github.event_name == 'schedule'
             && '["--full Simulation", "--full Interop", "--full Protocols Primitives Storage Runtime Kernel Transport",
-                 "--full Cli Contract Typed ZooKeeper AspNetCore DistributedLock Docs Net8 Packages Release Samples Style WebService"]'
+                 "--full Browser Cli Contract Typed ZooKeeper AspNetCore DistributedLock Docs Net8 Packages Release Samples Style WebService"]'
             || '["--all"]') }}
     steps:
       - name: Install what the checkout and the SDK need
@@ -46,6 +46,9 @@ jobs:
           dotnet-version: |
             8.0.x
             10.0.x
+      - uses: actions/setup-node@v4 # for the web console's type checker and linter
+        with:
+          node-version: 22
       - name: Install Spark and Flink
         if: matrix.arguments == '--full Interop'
         run: |

@@ -35,7 +35,7 @@ internal sealed class ConsoleTab : IAsyncDisposable
     {
         var tab = new ConsoleTab(await (await NewContextAsync()).NewPageAsync());
         if (Environment.GetEnvironmentVariable("QUORATE_CONSOLE_FROM_SOURCE") == "1")
-            await tab.Page.RouteAsync("**/console/*/**", route => route.FulfillAsync(new()
+            await tab.Page.RouteAsync("**/console/*/**/*.{js,css}", route => route.FulfillAsync(new()
             {
                 Path = Path.Join(Programs.Repository, "src/Quorate/Http/WebConsole/assets",
                     route.Request.Url.Split("/console/")[^1].Split('/', 2)[1]),
