@@ -98,13 +98,10 @@ internal static class StatusText
 
     public static string[] Row(GroupStatus g) =>
     [
-        g.Name, StateText(g) + (g.Moving > 0 ? $", {Text(g.Moving)} moving" : ""), Text(g.Partitions), Text(g.Held), Text(g.Led),
+        g.Name, g.Condition + (g.Moving > 0 ? $", {Text(g.Moving)} moving" : ""), Text(g.Partitions), Text(g.Held), Text(g.Led),
         g.DataBytes is { } bytes ? Bytes(bytes) : Unknown,
         string.Join("; ", new[] { UnavailableText(g), g.Trouble }.Where(t => t.Length > 0)),
     ];
-
-    private static string StateText(GroupStatus g) =>
-        g is not { State: "serving", Silent: > 0 } ? g.State : g.Silent == g.Partitions ? "unavailable" : "degraded";
 
     private static string UnavailableText(GroupStatus g) =>
         g.Silent == 0 ? "" : $"{Text(g.Silent)} {(g.Silent == 1 ? "is" : "are")} unavailable on this member";

@@ -33,9 +33,9 @@ internal sealed class ClusterSurvey(Member member)
         var health = new PartitionHealth(partition.Number, configuration, reports.Exists(r => Leads(r.Report.Leader, partition.Number)),
             [.. DueVotes(configuration).Select(m => (m.Id, InGroup(m, group, partition.Number)))])
         {
-            OneIsEnough = isBacked,
+            OneIsEnough = isBacked, HasServingReplica = reports.Exists(static r => !r.Report.Leader.IsNone),
         };
-        if (partition.State != GroupState.Listed) return health with { HasLeader = false };
+        if (partition.State != GroupState.Listed) return health with { HasLeader = false, HasServingReplica = false };
         // If only members of an older release hold the partition, their links are all that is known.
         bool isUnreported = !health.Replicas.Any(r => ReportOf(r.Id) is not null);
         return isUnreported ? health with { HasLeader = health.CanElect } : health;
@@ -59,7 +59,7 @@ internal sealed class ClusterSurvey(Member member)
     }
 
     /// <summary>Gets a member's report, or <see langword="null"/> if it is unreachable or its release sends none.</summary>
-    private MemberReport? ReportOf(ReplicaId id) =>
+    public MemberReport? ReportOf(ReplicaId id) =>
         id == Self ? member.Health.Report
         : IsReachable(id) && member.Facts.Has(id, MemberFeatures.Of(RulesLevel.V1)) ? member.Facts.Of(id)?.Report ?? MemberReport.Empty
         : null;

@@ -19,6 +19,10 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string UnsafeToSto
         return row.Protocol == GroupRow.Gossip ? OfGossip(member, row) : OfPartitions(member, row);
     }
 
+    /// <summary>Gets the number of replicas that each partition of a group should have in a cluster of this size.</summary>
+    public static int WantedReplicas(GroupRow row, ClusterConfiguration cluster) =>
+        row.Replicas > 0 ? Math.Min(row.Replicas, cluster.Members.Length) : Math.Min(GroupRow.DefaultReplicas, cluster.VoterCount);
+
     private static GroupHealth OfGossip(Member member, GroupRow row)
     {
         var replicas = member.Health.Survey.OfGossip(row);
@@ -82,8 +86,7 @@ internal sealed record GroupHealth(GroupRow Row, int MayFail, string UnsafeToSto
         if (cluster.Members.Length == 1 || row.IsSingleCopyByRequest) yield break;
         if (Numbers(partitions, static p => p.Replicas.Count == 1) is { Length: > 0 } single)
             yield return $"{ListFormat.Partitions(single, "has", "have")} a single copy";
-        int wanted = row.Replicas > 0 ? Math.Min(row.Replicas, cluster.Members.Length)
-            : Math.Min(GroupRow.DefaultReplicas, cluster.VoterCount);
+        int wanted = WantedReplicas(row, cluster);
         if (Numbers(partitions, p => p.Replicas.Count > 1 && p.Replicas.Count < wanted) is { Length: > 0 } few)
             yield return string.Create(CultureInfo.InvariantCulture,
                 $"{ListFormat.Partitions(few, "has", "have")} fewer than {wanted} replicas");

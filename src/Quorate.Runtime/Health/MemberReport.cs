@@ -17,11 +17,12 @@ internal sealed class MemberReport
 {
     private const int MinReplicaBytes = 26, MinGossipBytes = 8;
     private readonly ReplicaReport[] _replicas;
+    private readonly int[] _partitions; // separate, so that the search is vectorized
     private readonly (string Name, uint Epoch)[] _gossip;
     private readonly byte[] _bytes;
 
     private MemberReport(ReplicaReport[] replicas, (string Name, uint Epoch)[] gossip, byte[] bytes) =>
-        (_replicas, _gossip, _bytes) = (replicas, gossip, bytes);
+        (_replicas, _partitions, _gossip, _bytes) = (replicas, Array.ConvertAll(replicas, static r => r.Partition), gossip, bytes);
 
     /// <summary>Gets the report of a member that holds nothing. It is not sent.</summary>
     public static MemberReport Empty { get; } = new([], [], []);
@@ -78,12 +79,7 @@ internal sealed class MemberReport
     public bool Has(ReadOnlySpan<ReplicaReport> replicas, ReadOnlySpan<(string Name, uint Epoch)> gossip, bool holdsUnshared) =>
         replicas.SequenceEqual(_replicas) && gossip.SequenceEqual(_gossip) && holdsUnshared == HoldsUnsharedGossip;
 
-    public ReplicaReport? Find(int partition)
-    {
-        foreach (var replica in _replicas)
-            if (replica.Partition == partition) return replica;
-        return null;
-    }
+    public ReplicaReport? Find(int partition) => Array.IndexOf(_partitions, partition) is >= 0 and var i ? _replicas[i] : null;
 
     public bool HasCaughtUp(string group, uint epoch) => Array.IndexOf(_gossip, (group, epoch)) >= 0;
 }

@@ -30,6 +30,12 @@ internal sealed record PartitionHealth(
     /// <summary>Gets a value indicating whether any one voter can continue alone, as in primary-backup.</summary>
     public bool OneIsEnough { get; init; }
 
+    /// <summary>Gets a value indicating whether a replica reports that it serves, even if its leader is unreachable from here.</summary>
+    public bool HasServingReplica { get; init; }
+
+    /// <summary>Gets a value indicating whether no reachable member serves the partition.</summary>
+    public bool IsUnavailable => !HasLeader && !HasServingReplica;
+
     /// <summary>Gets the number of members that may fail while the partition keeps serving, or -1 if it does not serve.</summary>
     public int MayFail => HasLeader ? Tolerance(id => ConditionOf(id) == ReplicaCondition.Current) : -1;
 

@@ -1,4 +1,5 @@
 using System.Text;
+using Quorate.Runtime.Health;
 using Quorate.Runtime.Sessions;
 using Quorate.Transport;
 
@@ -42,6 +43,8 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
     private readonly PeerLoad?[] _loads = new PeerLoad?[256];
     private readonly long[] _committed = new long[256], _missingSince = new long[256];
 
+    public ReplicaProgress Progress { get; } = new();
+
     /// <summary>Gets a member's latest load, or <see langword="null"/> if it has not reported any.</summary>
     public PeerLoad? Of(ReplicaId peer) => _loads[peer.Value];
 
@@ -79,6 +82,7 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
         applied[0] = sessions.AppliedIndex;
         foreach (var partition in partitions) applied[partition.Number] = partition.Sessions.AppliedIndex;
         _applied.Enqueue(applied);
+        Progress.Sample(applied);
         _loads[sessions.Self.Value] = new PeerLoad(measured, sessions.ConnectionCount, sessions.AppliedIndex, 0, false);
         for (byte id = 1; id < 255; id++)
             if (id != sessions.Self.Value && mesh.IsUp(new ReplicaId(id))) Send(new ReplicaId(id), measured, partitions);
@@ -118,6 +122,7 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
         var (slowSync, certificateDue) = count < Numbers ? (0, 0) : (more.Int64(), more.Int64());
         var http = r.Sized();
         if (r.Failed || http.Length > MaxTextBytes || !ReadPartitions(from.Id, ref r)) return false;
+        Progress.OnReport(from.Id, applied, _held[from.Id.Value]!);
         long before = _committed[from.Id.Value];
         _committed[from.Id.Value] = committed;
         string where = Encoding.UTF8.GetString(http);

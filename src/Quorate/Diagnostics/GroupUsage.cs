@@ -37,12 +37,15 @@ internal sealed record GroupUsage(string Name, long? Bytes, int Unavailable)
     {
         if (group.Row.Protocol == GroupRow.Gossip) return OfGossip(member, group.Row.Name);
         long? bytes = 0;
-        foreach (var partition in group.Partitions)
-        {
-            var local = member.Groups!.Find(partition.Number);
-            bytes += local is { Sessions.Serving: true } ? local.DataBytes : member.Loads.SizeOf(partition.Number) ?? local?.DataBytes;
-        }
+        foreach (var partition in group.Partitions) bytes += SizeOf(member, partition.Number);
         return new GroupUsage(group.Row.Name, bytes, group.Partitions.Count(static p => !p.HasLeader));
+    }
+
+    /// <summary>Gets the size of a group's partition, or null if it is unknown.</summary>
+    public static long? SizeOf(Member member, int partition)
+    {
+        var local = member.Groups!.Find(partition);
+        return local is { Sessions.Serving: true } ? local.DataBytes : member.Loads.SizeOf(partition) ?? local?.DataBytes;
     }
 
     private static GroupUsage OfGossip(Member member, string name) => (member.Groups!.Gossip as GossipGroups)?.Find(name) is { } core

@@ -14,22 +14,24 @@ internal static class GroupViews
     {
         if (health.Groups.Count == 0) return [];
         var held = PartitionMetrics.Of(member, health).ToLookup(p => p.Group, StringComparer.OrdinalIgnoreCase);
-        return [.. health.Groups.Select(g => Of(g.Row, g.Trouble, [.. held[g.Row.Name]], member.Options.Self) with
+        return [.. health.Groups.Select(g => Of(member, g) with
         {
-            DataBytes = GroupUsage.Of(member, g).Bytes,
+            Held = held[g.Row.Name].Count(), Led = held[g.Row.Name].Count(p => p.Leader == member.Options.Self.Value),
+            Silent = held[g.Row.Name].Count(p => !p.Serving),
         })];
     }
 
-    private static GroupStatus Of(GroupRow row, string trouble, PartitionMetrics[] held, ReplicaId self) => new()
+    /// <summary>Describes a group without counting this member's own replicas.</summary>
+    public static GroupStatus Of(Member member, GroupHealth group) => new()
     {
-        Name = row.Name, Protocol = row.Protocol, Partitions = row.PartitionCount, Trouble = RefusalTexts.RewordPhrases(trouble),
-        State = GroupJson.NameOf(row.State switch
+        Name = group.Row.Name, Protocol = group.Row.Protocol, Partitions = group.Row.PartitionCount,
+        Trouble = RefusalTexts.RewordPhrases(group.Trouble), DataBytes = GroupUsage.Of(member, group).Bytes,
+        State = GroupJson.NameOf(group.Row.State switch
         {
             GroupState.Listed => QuorateGroupState.Serving,
             GroupState.Leaving => QuorateGroupState.Deleting,
             _ => QuorateGroupState.Making,
         }),
-        Held = held.Length, Led = held.Count(p => p.Leader == self.Value), Silent = held.Count(p => !p.Serving),
-        Moving = row.Partitions.Count(p => p.IsMoving),
+        Unavailable = group.Partitions.Count(p => p.IsUnavailable), Moving = group.Row.Partitions.Count(p => p.IsMoving),
     };
 }

@@ -34,6 +34,7 @@ internal static class MemberHttp
     [
         .. new AdminApi(member).Routes, .. new DataApi(new MemberClient(member), member.Memory).Routes,
         new("/health/safe-to-stop", context => SafeToStopAsync(context, member)),
+        .. new Topology.TopologyApi(member).Routes,
     ];
 
     public static QuorateOptions OptionsOf(IServed member) => MemberRunner.Of(member).Options;

@@ -30,8 +30,8 @@ public class GroupsTests
         Assert.Equal([partitions, partitions, 0], seen.Select(static g => g.Held));
         Assert.Equal(["Orders", "serving", $"{partitions}", $"{seen[0].Held}", $"{seen[0].Led}", "20 MB", ""],
             StatusText.Row(seen[0] with { DataBytes = 20_000_000 }));
-        Assert.Equal("degraded", StatusText.Row(seen[0] with { Partitions = 2, Silent = 1 })[1]);
-        Assert.Equal("unavailable", StatusText.Row(seen[0] with { Partitions = 2, Silent = 2 })[1]);
+        Assert.Equal("degraded", StatusText.Row(seen[0] with { Partitions = 2, Unavailable = 1 })[1]);
+        Assert.Equal("unavailable", StatusText.Row(seen[0] with { Partitions = 2, Unavailable = 2 })[1]);
 
         int holder = seen.FindIndex(g => g.Held > 0);
         await members.WaitForAsync(holder, _ => Lines(holder, "quorate_partition_serving") is { Length: > 0 } lines
