@@ -21,6 +21,7 @@ public sealed class HttpAccessTests : IDisposable, IAudit
     private static readonly string[] s_openReads =
     [
         "/api/login",
+        "/api/topology", "/api/topology/partitions",
         "/", "/health", "/health/live", "/health/ready", "/health/safe-to-stop", "/metrics", "/api/status", "/api/members", "/api/groups",
         "/api/openapi.json", "/registers/" + HttpRoute.CatchAll, "/ring",
     ];

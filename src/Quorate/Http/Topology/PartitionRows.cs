@@ -5,7 +5,7 @@ using Quorate.Wire;
 
 namespace Quorate.Http.Topology;
 
-/// <summary>Describes the replicas of a partition from what the members have reported (partitions.md §9.4). Runs on the event loop.</summary>
+/// <summary>Describes the replicas of a partition from the members' reports (partitions.md §9.4). Runs on the event loop.</summary>
 internal sealed class PartitionRows(Member member)
 {
     private ReplicaId Self => member.Options.Self;
@@ -64,7 +64,7 @@ internal sealed class PartitionRows(Member member)
         null => ReplicaRole.Learner,
         ReplicaCondition.WithoutVote => ReplicaRole.NoVote,
         _ when !health.HasLeader => id == Self ? ReplicaRole.Waiting : ReplicaRole.Unknown,
-        _ when member.Status.Role == Role.Peer => ReplicaRole.Peer,
+        _ when member.Options.Protocol.Name == "totem" => ReplicaRole.Peer,
         _ when member.Status.Leader.IsNone => ReplicaRole.Unknown,
         _ => id == member.Status.Leader ? ReplicaRole.Leader : ReplicaRole.Follower,
     };
@@ -86,7 +86,8 @@ internal sealed class PartitionRows(Member member)
         !IsLinked(id) ? ReplicaRole.Missing
         : member.Loads.Of(id) is not null && member.Loads.Progress.IsSilent(id) ? ReplicaRole.Silent : null;
 
-    private ReplicaId? FollowedBy(ReplicaId id, int partition) => AbsenceOf(id) is null ? Survey.ReportOf(id)?.Find(partition)?.Leader : null;
+    private ReplicaId? FollowedBy(ReplicaId id, int partition) =>
+        AbsenceOf(id) is null ? Survey.ReportOf(id)?.Find(partition)?.Leader : null;
 
     private long? LagOf(PartitionHealth health, ReplicaId id)
     {
