@@ -68,6 +68,11 @@ internal enum RecordAsk : byte
     /// <summary>The host's load measurements, to be sent to peers.</summary>
     Load,
     Keep,
+
+    // The calls of a HostedSession.
+    OpenSession,
+    WriteInSession,
+    CloseSession,
 }
 
 /// <summary>The kinds of recorded disk calls.</summary>

@@ -198,6 +198,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
 
     public void Write(SessionConnection connection, ReadOnlySpan<byte> request) => _clients.Request(connection, CommandKind.Write, request);
     public void CloseSession(SessionConnection connection) => _clients.Request(connection, CommandKind.Close, default);
+    public SessionConnection? FindConnection(long number) => _clients.Live.FirstOrDefault(live => live.Number == number);
     public void Touch(SessionConnection connection) => _reports.Touch(connection);
     public void Gone(SessionConnection connection) => _clients.Remove(connection);
     bool ISessions.TryContain(Exception broken) => Bulkhead?.TryContain(broken) == true;

@@ -298,6 +298,11 @@ internal static class OperationTable
             Http("/api/primitives/{**key}", Permission.Write, ServesData, HttpVerb.Delete);
             Http(locks, Permission.ReadOrHold, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http(locks, Permission.Hold, ServesData, HttpVerb.Post, HttpVerb.Put, HttpVerb.Delete);
+            foreach (string part in (string[])["", "/children", "/subtree", "/identities"])
+                Http("/api/znodes" + part, Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http("/api/znodes", Permission.Write, ServesData, HttpVerb.Post, HttpVerb.Put, HttpVerb.Delete);
+            Http("/api/znodes/acl", Permission.Write, ServesData, HttpVerb.Put);
+            Http("/api/znodes/subtree", Permission.Write, ServesData, HttpVerb.Delete);
             Http("/registers/{**key}", Permission.None, None, HttpVerb.Get, HttpVerb.Head);
             Http("/registers/{**key}", Permission.Write, None, HttpVerb.Put, HttpVerb.Delete);
             Http("/ring", Permission.None, None, HttpVerb.Get);

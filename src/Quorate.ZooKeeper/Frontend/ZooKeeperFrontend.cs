@@ -37,6 +37,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
         Options = options;
         _ensemble = ensemble;
         Long = new LongAnswers(tree);
+        Pages = new ChildWindows(tree);
         Digests = new Digests(tree);
         Shares = new ClientResources(options, eventLog);
         Watches = new WatchTable(Shares.Memory);
@@ -73,6 +74,9 @@ internal sealed class ZooKeeperFrontend : IFrontend
     /// <summary>Gets the long responses in progress.</summary>
     internal LongAnswers Long { get; }
 
+    /// <summary>Gets the pages of children that are read over HTTP.</summary>
+    internal ChildWindows Pages { get; }
+
     internal ByteWriter Request { get; } = new(4096);
     internal ByteWriter Scratch { get; } = new(1024);
     internal LatencyMetrics Latency;
@@ -100,6 +104,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
 
     public void Event(int type, ReadOnlySpan<byte> path, long zxid, int access)
     {
+        Pages.Event(type, path);
         var listeners = Watches.Fire(type, path);
         if (listeners.IsEmpty) return;
         _event.Clear();
@@ -128,6 +133,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
 
     public void Removing(int row)
     {
+        Pages.Removing(row);
         Digests.Changing(_sessions.LastZxid);
 #if MUTANTS
         if (Mutants.On(Mutant.ListChangesInTheMiddle)) return;
@@ -138,6 +144,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
     public void DisconnectAll(string reason)
     {
         Digests.Forget(); // the state may be replaced before clients come back
+        Pages.Clear();
         for (int i = 0; i < _slots.Count; i++) _slots[i]?.Disconnect(reason);
         Shares.Disconnects.Poll(_sessions.Now); // a member that stops does not poll its frontend again
     }
@@ -145,6 +152,7 @@ internal sealed class ZooKeeperFrontend : IFrontend
     public void Poll(Instant now)
     {
         Shares.Poll(now);
+        Pages.DropIdle(now.Micros);
         if (_ensemble is not null && _ensemble.TryRead(out byte[]? text)) UpdateEnsemble(text, now);
         Reconfig?.Poll(now);
         _removable = MaxRemovedPerTurn;

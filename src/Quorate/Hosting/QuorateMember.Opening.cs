@@ -41,6 +41,9 @@ public sealed partial class QuorateMember : IRunnable
     /// <summary>The audit log; null if there is none, or the member has not started.</summary>
     internal AuditLog? Audit => _audit;
 
+    /// <summary>Gets the flight recorder, or null if it is disabled.</summary>
+    internal Recording? Recorder => _recording;
+
     /// <summary>Wraps the member's network, so that tests can cut connections.</summary>
     internal Func<INetwork, Action<Action>, INetwork>? NetworkWrapper { get; init; }
 

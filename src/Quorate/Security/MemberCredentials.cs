@@ -19,5 +19,13 @@ internal sealed class MemberCredentials(IReadOnlyDictionary<string, string> pass
         return new(Recorded(result.User), Recorded(result.Reply));
     }
 
+    /// <summary>Verifies a SASL user's password for HTTP, on any thread. The time reveals neither its length nor the users.</summary>
+    public bool HasPassword(string user, string password)
+    {
+        bool exists = passwords.TryGetValue(user, out string? stored);
+        var algorithm = HashAlgorithmName.SHA256;
+        return PasswordDigest.AreEqual(PasswordDigest.Of(":" + stored, algorithm), PasswordDigest.Of(":" + password, algorithm)) && exists;
+    }
+
     private string Recorded(string result) => recording?.Digest(result) ?? result;
 }

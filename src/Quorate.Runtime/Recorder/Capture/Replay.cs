@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Reflection;
+using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Membership;
 using Quorate.Runtime.Recorder.Capture;
 
@@ -284,7 +285,7 @@ internal sealed class Replay
         string text = _record.Text();
         var numbers = new long[_record.Var()];
         for (int i = 0; i < numbers.Length; i++) numbers[i] = _record.Int64();
-        Trace($"asked: {ask} {text} {string.Join(',', numbers)}");
+        Trace($"asked: {ask} {(ask == RecordAsk.WriteInSession ? "" : text)} {string.Join(',', numbers)}");
         switch (ask)
         {
             case RecordAsk.Add or RecordAsk.Remove or RecordAsk.Promote:
@@ -297,6 +298,9 @@ internal sealed class Replay
             case RecordAsk.AcceptLoss: _member.Host!.AcceptLoss(new Instant(numbers[0], numbers[1]), numbers[2..], static (_, _) => { }); break;
             case RecordAsk.Retire: _member.Retire(); break;
             case RecordAsk.BeginClose: _member.BeginClose(); break;
+            case RecordAsk.OpenSession: HostedSession.TryOpen(_member.Sessions, text, (int)numbers[0]); break;
+            case RecordAsk.WriteInSession: Hosted(numbers[0]).TryWrite(Convert.FromBase64String(text)); break;
+            case RecordAsk.CloseSession: Hosted(numbers[0]).Close(); break;
             case RecordAsk.Load:
                 int busy = (int)numbers.ElementAtOrDefault(3); // older records do not have it
                 _member.Measured(new MeasuredLoad(numbers[0], numbers[1], numbers[2], text)
@@ -308,6 +312,9 @@ internal sealed class Replay
             default: throw new ReplayDifference($"the flight record contains a request of unknown kind {(byte)ask}");
         }
     }
+
+    private HostedSession Hosted(long number) => _member.Sessions.FindConnection(number) as HostedSession
+        ?? throw new ReplayDifference("the flight record uses a session that the member does not have");
 
     private void Trace(string what) => _options.Trace?.Invoke(string.Create(CultureInfo.InvariantCulture, $"{_outcome.Turns,8} {(_now.Micros / 1000) % 100_000_000,10}.{_now.Micros % 1000:d3}  {what}"));
 }
