@@ -1,0 +1,104 @@
+using Quorate.Commands;
+using Quorate.Http;
+using Quorate.Http.Znodes;
+using Quorate.Interop.Tests.Wire;
+using static Quorate.Browser.Tests.Znodes.ZnodeClient;
+
+namespace Quorate.Browser.Tests.Znodes;
+
+public sealed class ZnodeClusterTests
+{
+    [Fact]
+    public async Task Every_member_writes_until_the_quorum_is_lost()
+    {
+        using var cluster = new TestCluster(3);
+        await cluster.StartAsync();
+        foreach (int id in cluster.Ids) await CreateAsync(cluster, new ZnodeClient(cluster.Http, cluster.Url(id)), $"/n{id}");
+        var api = new ZnodeClient(cluster.Http, cluster.Url(3));
+        cluster.Kill(1);
+        cluster.Kill(2);
+        Assert.InRange((await api.TrySendAsync("POST", "?path=/lost")).Status, 503, 504);
+        await cluster.WaitUntilAsync(async () => !(bool)(await cluster.GetAsync("api/status", 3))["serving"]!, "member 3 stops serving");
+        foreach (string method in (string[])["GET", "POST"])
+            Assert.Contains("no quorum", $"{await api.SendAsync(503, method, "?path=/n1")}", StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("totem")]
+    [InlineData("pbft")]
+    public async Task Protocols_in_which_every_member_validates_a_write_accept_it(string protocol)
+    {
+        using var tools = new TestCluster(1);
+        var (clients, peers, http) = LocalCluster.FreePorts(4);
+        using var dev = Command.Start("dev", "--protocol", protocol, "--data", tools.PathOf("dev"), "--zookeeper-port", $"{clients}",
+            "--peer-port", $"{peers}", "--http-port", $"{http}", "--set", "segmentBytes=33554432");
+        dev.WaitFor(static output => output.Contains("READYLINE", StringComparison.Ordinal), 60);
+        await CreateAsync(tools, new ZnodeClient(tools.Http, $"http://{LocalCluster.Loopback(http)}/"), "/n");
+        dev.Signal(15);
+        dev.WaitForEnd(60);
+    }
+
+    [Fact]
+    public async Task Required_SASL_and_user_permissions_apply_and_changes_are_audited()
+    {
+        using var cluster = new TestCluster(1);
+        await File.WriteAllTextAsync(cluster.PathOf("jaas"),
+            """Server { org.apache.zookeeper.server.auth.DigestLoginModule required user_kafka="secret1" user_boss="secret2"; };""");
+        cluster.AddUser("ann", "--read", "*", "--write", "*");
+        cluster.AddUser("reader", "--read", "*");
+        cluster.AddUser("shop", "--read", "shop", "--write", "shop");
+        await cluster.StartAsync("jaasFile=" + cluster.PathOf("jaas"), "requiredAuthSchemes=sasl", "saslSuperUsers=boss",
+            "auditLog=" + cluster.PathOf("audit"));
+        var api = new ZnodeClient(cluster.Http, cluster.Url());
+        async Task<ZnodeClient> SignInAsync(string user) => api.With("Quorate-Token", await cluster.SignInAsync(user, 1));
+        var (ann, reader) = (await SignInAsync("ann"), (await SignInAsync("reader")).As("sasl", "kafka:secret1"));
+        await api.As("sasl", "boss:secret2").SendAsync(403, "GET", "?path=/");
+        ZnodeClient[] refused =
+        [
+            ann, ann.As("digest", "kafka:secret1"), ann.As("sasl", "kafka:secret2"), ann.As("sasl", "unknown:"),
+            api.With(OperatorKey.Header, new OperatorKey(cluster.PathOf("1")).Open()), (await SignInAsync("shop")).As("sasl", "boss:secret2"),
+        ];
+        foreach (var caller in refused) await caller.SendAsync(403, "GET", "?path=/");
+
+        await ann.As("sasl", "kafka:secret1").SendAsync(200, "POST", "?path=/kafka", AclOf(new Acl(31, "auth", "")));
+        await ann.As("sasl", "kafka:secret1").SendAsync(200, "POST", "?path=/other", AclOf(new Acl(31, "sasl", "other")));
+        Assert.True((bool)(await reader.GetAsync("?path=/kafka"))["readOnly"]!);
+        await reader.SendAsync(403, "DELETE", "?path=/kafka&mzxid=any");
+        await reader.SendAsync(403, "GET", "?path=/other");
+        await ann.As("sasl", "boss:secret2").SendAsync(200, "PUT", "?path=/other&mzxid=any", Data("x"));
+
+        string log = "";
+        await cluster.WaitUntilAsync(async () => (log = await File.ReadAllTextAsync(cluster.PathOf("audit")))
+            .Contains("http put", StringComparison.Ordinal), "the change is audited");
+        Assert.Matches("\"who\":\"ann as sasl:boss\".*\"what\":\"setData\",\"name\":\"/other\",\"outcome\":\"done\"", log);
+        Assert.Matches("\"who\":\"ann\".*\"what\":\"login\".*refused: the SASL user kafka", log);
+        Assert.DoesNotContain("secret", log + cluster[1].Out + cluster[1].Error, StringComparison.Ordinal);
+
+        for (int i = 1; i < GuessLimit.MaxPerCaller; i++) await reader.As("digest", $"a:{i}").GetAsync("/identities");
+        await cluster.WaitUntilAsync(async () =>
+            (await reader.As("digest", $"a:{Guid.NewGuid()}").TrySendAsync("GET", "/identities")).Status == 429, "guesses are refused");
+    }
+
+    [Fact]
+    public async Task A_flight_record_with_changes_over_HTTP_replays()
+    {
+        using var cluster = new TestCluster(1);
+        await cluster.StartAsync("record=" + cluster.PathOf("record"));
+        var api = new ZnodeClient(cluster.Http, cluster.Url()).As("digest", "a:b");
+        await api.GetAsync("/children?path=/");
+        await api.SendAsync(200, "POST", "?path=/n", Data("1"));
+        await api.SendAsync(412, "PUT", "?path=/n&mzxid=0", Data("2"));
+        await api.SendAsync(200, "DELETE", "/subtree?path=/n&zxid=any");
+        cluster[1].Signal(15);
+        cluster[1].WaitForEnd(60);
+        int writes = 0;
+        var outcome = Quorate.Shell.MemberReplay.Run(cluster.PathOf("record"), "",
+            line => writes += line.Contains("WriteInSession", StringComparison.Ordinal) ? 1 : 0);
+        Assert.True(outcome.IsClean, outcome.Breach + outcome.Difference + outcome.Damage);
+        Assert.Equal(2, writes);
+    }
+
+    /// <summary>Creates a znode, also if an election interrupts an attempt.</summary>
+    private static Task CreateAsync(TestCluster cluster, ZnodeClient api, string path) => cluster.WaitUntilAsync(
+        async () => (await api.TrySendAsync("POST", "?path=" + path)).Status is 200 or 409, path + " is created");
+}
