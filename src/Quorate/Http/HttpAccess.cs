@@ -142,12 +142,15 @@ internal sealed class HttpAccess(bool anyone, OperatorKey key, IReadOnlyCollecti
     }
 
     /// <summary>Gets the path of the key for a caller on this machine. Other callers, also through a proxy, get null.</summary>
-    private string? KeyFileFor(HttpContext context)
+    private string? KeyFileFor(HttpContext context) => IsLocal(context) ? key.File : null;
+
+    /// <summary>Checks whether the request comes from this machine, and no proxy has marked it as forwarded.</summary>
+    public static bool IsLocal(HttpContext context)
     {
         var (connection, headers) = (context.Connection, context.Request.Headers);
         bool isLocal = connection.RemoteIpAddress is not { } caller || IPAddress.IsLoopback(caller)
             || caller.Equals(connection.LocalIpAddress);
-        return isLocal && !s_proxyHeaders.Any(headers.ContainsKey) ? key.File : null;
+        return isLocal && !s_proxyHeaders.Any(headers.ContainsKey);
     }
 
     private string KeyLocationFor(HttpContext context) => KeyFileFor(context) ?? $"{Path.GetFileName(key.File)} in the data directory";

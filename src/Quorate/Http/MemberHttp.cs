@@ -32,7 +32,7 @@ internal static class MemberHttp
 
     private static HttpRoute[] OfTree(QuorateMember member) =>
     [
-        .. new AdminApi(member).Routes, .. new DataApi(new MemberClient(member), member.Memory).Routes,
+        .. new AdminApi(member).Routes, .. new DataApi(member).Routes,
         new("/health/safe-to-stop", context => SafeToStopAsync(context, member)),
         .. new Topology.TopologyApi(member).Routes,
     ];

@@ -126,7 +126,8 @@ public sealed class ZnodeApiTests(ZnodeMember member) : IClassFixture<ZnodeMembe
         foreach (string path in (string[])["", "a", "/a/", "//", "/..", "/a%00", "/a%0A", "/%F0%9F%98%80", "/a&path=/b", "/a&mode=x"])
             await Api.SendAsync(400, "POST", "?path=" + path);
         var longest = Enumerable.Repeat(Acl.Open[0], ZnodeBody.MaxAclEntries).ToArray();
-        object[] bodies = [5, new { base64 = "!" }, new { data = "" }, AclOf(), AclOf(new Acl(1, "ip", "x")), AclOf([.. longest, longest[0]])];
+        object[] bodies =
+            [5, new { base64 = "!" }, new { data = "" }, AclOf(), AclOf(new Acl(1, "ip", "x")), AclOf([.. longest, longest[0]])];
         foreach (object body in bodies) await Api.SendAsync(400, "POST", "?path=/a", body);
         await Api.SendAsync(200, "POST", "?path=/a", AclOf(longest));
         foreach (string target in (string[])["?path=/a", "?path=/zookeeper&mzxid=any", "/subtree?path=/&zxid=any"])
@@ -150,7 +151,7 @@ public sealed class ZnodeApiTests(ZnodeMember member) : IClassFixture<ZnodeMembe
     [InlineData("none", "0.0.0.0:2281", "want", true, true)]
     public void A_caller_needs_a_client_port_that_it_could_use(string plain, string secure, string certificates, bool local, bool remote)
     {
-        var options = new QuorateOptions { ZooKeeper = plain, SecureClientPort = secure, TlsClients = certificates };
+        var options = new QuorateOptions { ZooKeeper = plain, SecureClientPort = secure, TlsCertificate = "a", TlsClients = certificates };
         Assert.Equal((local, remote), (ZnodeAccess.PortRefusal(options, true) is null, ZnodeAccess.PortRefusal(options, false) is null));
     }
 

@@ -32,7 +32,7 @@ public sealed class ZnodeClusterTests
         var (clients, peers, http) = LocalCluster.FreePorts(4);
         using var dev = Command.Start("dev", "--protocol", protocol, "--data", tools.PathOf("dev"), "--zookeeper-port", $"{clients}",
             "--peer-port", $"{peers}", "--http-port", $"{http}", "--set", "segmentBytes=33554432");
-        dev.WaitFor(static output => output.Contains("READYLINE", StringComparison.Ordinal), 60);
+        dev.WaitFor(static output => output.Contains("console: ", StringComparison.Ordinal), 60);
         await CreateAsync(tools, new ZnodeClient(tools.Http, $"http://{LocalCluster.Loopback(http)}/"), "/n");
         dev.Signal(15);
         dev.WaitForEnd(60);
@@ -56,7 +56,8 @@ public sealed class ZnodeClusterTests
         ZnodeClient[] refused =
         [
             ann, ann.As("digest", "kafka:secret1"), ann.As("sasl", "kafka:secret2"), ann.As("sasl", "unknown:"),
-            api.With(OperatorKey.Header, new OperatorKey(cluster.PathOf("1")).Open()), (await SignInAsync("shop")).As("sasl", "boss:secret2"),
+            api.With(OperatorKey.Header, new OperatorKey(cluster.PathOf("1")).Open()),
+            (await SignInAsync("shop")).As("sasl", "boss:secret2"),
         ];
         foreach (var caller in refused) await caller.SendAsync(403, "GET", "?path=/");
 

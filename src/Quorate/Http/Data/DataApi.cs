@@ -1,7 +1,8 @@
 using System.Globalization;
 using Microsoft.AspNetCore.Http;
 using Quorate.Client;
-using Quorate.Runtime.Memory;
+using Quorate.Http.Znodes;
+using Quorate.Shell;
 
 namespace Quorate.Http.Data;
 
@@ -16,11 +17,13 @@ internal sealed class DataApi
 
     private const int MaxLockWaits = 128;
 
-    public DataApi(MemberClient member, MemoryLimits memory)
+    public DataApi(QuorateMember served)
     {
+        var (member, memory) = (new MemberClient(served), served.Memory);
+        var uploads = new Uploads(memory.HttpBodies);
         var answers = new DataRequestRunner(MaxConcurrentRequests);
         var maps = new MapApi(member, answers, new MapWatch(member, new DataRequestRunner(memory.HttpStreams)));
-        var mapAnswer = new Uploads(memory.HttpBodies).Wrap(maps.HandleAsync, MapApi.MaxBodyBytes);
+        var mapAnswer = uploads.Wrap(maps.HandleAsync, MapApi.MaxBodyBytes);
         var primitives = new PrimitiveApi(member);
         var locks = new LockApi(member, answers, new DataRequestRunner(MaxLockWaits));
         Routes =
@@ -36,6 +39,7 @@ internal sealed class DataApi
             new("/api/locks/" + HttpRoute.CatchAll, locks.HandleAsync) { DisplayPathOverride = "/api/locks/NAME" },
             new("/api/groups", answers.Wrap(context => ListGroupsAsync(context, member))),
             .. new SessionApi(member, answers).Routes,
+            .. new ZnodeApi(served, uploads).Routes,
             new(OpenApi.Path, OpenApi.HandleAsync),
         ];
     }

@@ -19,6 +19,9 @@ internal sealed class Uploads(long budgetBytes)
     public RequestDelegate Wrap(RequestDelegate answer, int max) => context =>
         HttpMethods.IsPut(context.Request.Method) ? _runner.RunAsync(context, put => RunAsync(put, answer, max)) : answer(context);
 
+    /// <summary>Like <see cref="Wrap"/>, but also for methods other than PUT.</summary>
+    public RequestDelegate WrapAllMethods(RequestDelegate answer, int max) => _runner.Wrap(context => RunAsync(context, answer, max));
+
     private async Task RunAsync(HttpContext context, RequestDelegate answer, int max)
     {
         using var body = new MemoryStream();

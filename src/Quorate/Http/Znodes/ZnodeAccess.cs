@@ -26,6 +26,7 @@ internal sealed class ZnodeAccess(QuorateMember member)
 
     public ZnodeCaller Admit(HttpContext context, bool writes)
     {
+        context.Response.Headers.CacheControl = "no-store"; // a shared cache does not know that the header is a credential
         var (http, connection) = (HttpCaller.Of(context), context.Connection);
         bool mayWrite = http.User.Rights.Allows(Right.Write, []);
         if (!http.User.Rights.Allows(Right.Read, [])) throw Refusal($"the user {http.Name} may not read znodes, which needs --read '*'");

@@ -10,7 +10,7 @@ namespace Quorate.Http.Znodes;
 /// </param>
 internal sealed record ZnodeChange(TreeOp Operation, ZnodePath Path, Action<DataTree, ByteWriter> Encode)
 {
-    /// <summary>The bytes that a ZooKeeper frame has beyond a tree request: an xid, and an operation of four bytes instead of one.</summary>
+    /// <summary>The bytes that a ZooKeeper frame has beyond a tree request: an xid, and three more for the operation.</summary>
     public const int FrameBytes = 7;
 
     private const int AnyVersion = -1, SequentialFlag = 2, ContainerFlag = 4;

@@ -48,7 +48,7 @@ internal sealed class ZnodeWriter(QuorateMember member, TreeQueries queries)
     private bool TrySubmit(ZooKeeperFrontend frontend, ISessions sessions, HostedSession session, ZnodeCaller caller, ZnodeChange change)
     {
         if (session.IsGone) throw ZnodeErrors.NotServing();
-        if (!session.IsAttached) return false;
+        if (!session.IsAttached || !sessions.HasWindowFor(0)) return false;
         if (change.Operation != TreeOp.Delete && !sessions.HasDiskSpace)
             throw ZnodeErrors.Unavailable("the disks of the members are full, so only single znodes can be deleted");
         if (change.Operation is not (TreeOp.Delete or TreeOp.Multi) && sessions.RefuseForMemory(CapacityNeed.Data) is { } full)
