@@ -17,13 +17,14 @@ internal sealed class ZnodeApi
     private readonly ZnodeAccess _access;
     private readonly TreeQueries _queries;
     private readonly ZnodeWriter _writer;
-    private readonly int _maxBodyBytes;
+    private readonly int _maxRequestBytes, _maxBodyBytes;
 
     public ZnodeApi(QuorateMember member, Uploads uploads)
     {
         (_access, _queries) = (new ZnodeAccess(member), new TreeQueries(member));
         _writer = new ZnodeWriter(member, _queries);
-        _maxBodyBytes = member.Options.JuteMaxBuffer / 2 * 3; // Base64 adds a third
+        _maxRequestBytes = member.Options.JuteMaxBuffer;
+        _maxBodyBytes = _maxRequestBytes / 2 * 3; // Base64 adds a third
         RequestDelegate Read(Func<HttpContext, ZnodeCaller, Task> answer) =>
             _reads.Wrap(context => answer(context, _access.Admit(context, writes: false)));
         RequestDelegate Write(Func<HttpContext, ZnodeBody, byte[], ZnodeChange> parse) =>
@@ -56,6 +57,7 @@ internal sealed class ZnodeApi
             json.WriteString("path", path.Text);
             json.WriteBoolean("builtIn", TreePaths.IsSpecial(path.Bytes));
             json.WriteBoolean("readOnly", !caller.MayWrite);
+            json.WriteNumber("maxBytes", _maxRequestBytes);
             view.Write(json);
         }).ConfigureAwait(false);
     }

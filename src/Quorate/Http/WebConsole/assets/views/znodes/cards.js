@@ -49,7 +49,7 @@ export function DataCard({ znode, isDeleted }) {
   return h(Card, { title: 'Data', actions: readOnly && h(Badge, null, 'Read-only') },
     !may(znode, permissions.Read) ? h(Empty, { title: 'The data is hidden' }, 'Add an identity that has the read permission.')
       : znode.computed ? h(ValueView, { bytes: data, label: 'Value', fileName })
-        : h(VersionedEditor, { current, save, noun: 'znode', fileName, readOnly }));
+        : h(VersionedEditor, { current, save, noun: 'znode', fileName, readOnly, maxBytes: znode.maxBytes }));
 }
 
 /** @param {{znode: Znode}} props */

@@ -34,7 +34,7 @@ export function CreateDialog({ path, parent, onClose }) {
     h('div', { class: 'znode-fields' },
       h(TextField, { label: 'Name', value: name, required: mode !== 'sequential', onChange: setName }),
       h(Select, { label: 'Type', value: mode, options: modes, onChange: setMode })),
-    h(ValueEditor, { initial: noData, onChange: setData }),
+    h(ValueEditor, { initial: noData, isNew: true, maxBytes: parent?.maxBytes, onChange: setData }),
     h('div', null,
       h('h3', null, 'Access control list'),
       h('small', null, inherited ? 'Copied from the parent.' : 'The ACL of the parent cannot be copied without the admin permission.')),

@@ -20,6 +20,7 @@ export interface Znode {
   aclMasked: boolean;
   perms: number;
   readOnly: boolean;
+  maxBytes: number;
   builtIn: boolean;
   computed?: boolean;
 }
