@@ -14,6 +14,12 @@ internal sealed class PrimitivePages(ConnectedClient client, string group, bool 
 
     private delegate Task<byte[]> PageReader(InventoryQuery query, CancellationToken cancellationToken);
 
+    /// <summary>Gets the number of primitives that the caller expects to read, if it is known. It only sizes the requests.</summary>
+    public int? Expected { get; init; }
+
+    /// <summary>Gets how many items to request from each partition, so that hashed items almost always fill a merged page.</summary>
+    public static int ShareOf(int items, int partitions) => Math.Min(items, 2 * items / partitions + 4);
+
     public async IAsyncEnumerable<PrimitiveInfo> ReadAsync(
         string prefix, QuoratePrimitiveKind? kind, [EnumeratorCancellation] CancellationToken cancellationToken)
     {
@@ -33,7 +39,7 @@ internal sealed class PrimitivePages(ConnectedClient client, string group, bool 
         bool isGossip = isKnownGossip || row?.Protocol == GroupRow.Gossip;
         if ((kind is { } only ? KindNames.CodeOf(only, isGossip) : default(PrimitiveKind)) is not { } code) yield break;
         PageReader[] readers = isGossip ? [ReadGossipAsync] : [.. PartitionsOf(row).Select(ReaderOf)];
-        var query = new InventoryQuery(code, start, from, Math.Max(Buffered / readers.Length, MinPage));
+        var query = new InventoryQuery(code, start, from, PageSize(readers.Length, row is { IsByKey: true }));
         var cursors = Array.ConvertAll(readers, reader => new Cursor(reader, query));
         await Task.WhenAll(cursors.Select(cursor => cursor.FillAsync(cancellationToken))).ConfigureAwait(false);
         var waiting = new PriorityQueue<Cursor, byte[]>(
@@ -60,6 +66,10 @@ internal sealed class PrimitivePages(ConnectedClient client, string group, bool 
             return first.Name == name ? first : null;
         return null;
     }
+
+    /// <summary>The merge reads one primitive ahead. In a group that is partitioned by key, each partition may have every name.</summary>
+    private int PageSize(int partitions, bool isByKey) => Expected is not { } expected ? Math.Max(Buffered / partitions, MinPage)
+        : Math.Min(ShareOf(expected + 1, isByKey ? 1 : partitions), Math.Max(Buffered / partitions, 2 * MinPage));
 
     private IEnumerable<PartitionClient> PartitionsOf(GroupRow? row) => row is null ? [client.DefaultGroup.PartitionOf(InventoryQuery.Name)]
         : Enumerable.Range(0, row.PartitionCount)

@@ -18,6 +18,7 @@ internal sealed partial class KeyedData
             DataOperation.Read => ReadPage(ref arguments, rows, answer),
             DataOperation.Count => Count(arguments.Sized(), arguments.Sized(), rows, answer),
             DataOperation.Family when rows.Families is { } families => Describe(families, rows, answer),
+            DataOperation.Browse when rows.Families is { } families => Browse(BrowseQuery.Read(ref arguments), families, rows, answer),
             _ => answer.Refuse("data has no such read"),
         };
     }
@@ -67,6 +68,35 @@ internal sealed partial class KeyedData
         answer.PatchInt32(start, count);
         answer.Bool(more);
         if (more && count == 0) answer.Sized(next);
+        return AnswerCode.Done;
+    }
+
+    private static AnswerCode Browse(BrowseQuery query, KeyFamilies families, Rows rows, ByteWriter answer)
+    {
+        if (!query.IsValid) return answer.Refuse("A limit of the search, or the length of its text, is out of range.");
+        families.Describe(rows, answer);
+        int start = answer.Length, count = 0, work = 0;
+        answer.Int32(0);
+        ReadOnlySpan<byte> next = default;
+        var scan = rows.Scan(query.First);
+        while (scan.TryNext(out var row) && IsBefore(row.Key, query.End))
+        {
+            if (work == 0) rows.ThrowIfLocked(row);
+            var value = row.Value[..Math.Min(row.Value.Length, query.ValueBytes)];
+            bool fits = answer.Length - start + BrowsedRow.FixedBytes + row.Key.Length + value.Length <= rows.StoreLimits.PageBytes;
+            if (work > 0 && (row.IsLocked || !fits || count == query.MaxRows || work >= query.Work || !rows.HasReadBudget))
+            {
+                next = row.Key;
+                break;
+            }
+            work += BrowseQuery.RowWork + row.Key.Length;
+            if (row.Key.IndexOf(query.Contains) < 0) continue;
+            new BrowsedRow(row.Key.ToArray(), value.ToArray(), row.Value.Length, row.Version, row.TtlMillis, rows.RemainingMillisOf(row),
+                IsOwned: row.Owner != 0).Write(answer);
+            count++;
+        }
+        answer.PatchInt32(start, count);
+        answer.Sized(next);
         return AnswerCode.Done;
     }
 

@@ -49,6 +49,12 @@ internal enum DataOperation : byte
     /// entries, and must be repeated.
     /// </summary>
     SetBounded = 50,
+
+    /// <summary>
+    /// Searches the keys of a map with bounded work. <see cref="BrowseQuery"/>. Answer: as for <see cref="Family"/>; Int32 count; each
+    /// <see cref="BrowsedRow"/>; Sized key at which to continue (empty if finished). A page can be empty although another one follows.
+    /// </summary>
+    Browse = 51,
 }
 
 /// <summary>

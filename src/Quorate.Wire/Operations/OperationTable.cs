@@ -55,6 +55,7 @@ internal static class OperationTable
             Of(() => Data(InTransaction), PrimitiveKind.Map, PrimitiveKind.Variable, PrimitiveKind.Counter, PrimitiveKind.IdGenerator,
                 PrimitiveKind.Set, PrimitiveKind.Multimap, PrimitiveKind.Tree, PrimitiveKind.CounterMap);
             Of(() => Ask((byte)DataOperation.Family, "family", Permission.ReadOrWrite, Fenced), PrimitiveKind.Map);
+            Of(() => Ask((byte)DataOperation.Browse, "browse", Permission.Read, Fenced), PrimitiveKind.Map);
             Of(() => Command((byte)DataOperation.SetBounded, "setbounded", Permission.Write, CapacityNeed.Data, Fenced | HasChanges),
                 PrimitiveKind.Map);
             Of(Countdowns, PrimitiveKind.Countdown);
@@ -289,6 +290,7 @@ internal static class OperationTable
             const string maps = "/api/maps/{**key}", counters = "/api/counters/{**key}", locks = "/api/locks/{**key}";
             Http(maps, Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http(maps, Permission.Write, ServesData, HttpVerb.Put, HttpVerb.Delete);
+            Http("/api/entries/{**key}", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http(counters, Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http(counters, Permission.ReadAndWrite, ServesData, HttpVerb.Post);
             Http("/api/queues/{**key}", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);

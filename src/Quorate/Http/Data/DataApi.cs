@@ -29,6 +29,8 @@ internal sealed class DataApi
         Routes =
         [
             new("/api/maps/" + HttpRoute.CatchAll, mapAnswer) { DisplayPathOverride = "/api/maps/NAME/KEY" },
+            new("/api/entries/" + HttpRoute.CatchAll,
+                answers.Wrap(new EntryApi(member).HandleAsync)) { DisplayPathOverride = "/api/entries/NAME/KEY" },
             new("/api/counters/" + HttpRoute.CatchAll,
                 answers.Wrap(context => CountAsync(context, member))) { DisplayPathOverride = "/api/counters/NAME" },
             new("/api/queues/" + HttpRoute.CatchAll,

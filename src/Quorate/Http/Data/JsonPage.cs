@@ -7,10 +7,14 @@ namespace Quorate.Http.Data;
 /// <summary>Sends one page of a listing. Its field <c>next</c> is the parameter <c>from</c> of the request for the next page.</summary>
 internal static class JsonPage
 {
+    /// <summary>The number of items after which a page ends, however few of them match.</summary>
+    public const int MaxExamined = 2_000;
+
     public static async Task SendAsync<T>(
-        HttpContext context, string field, IAsyncEnumerable<T> items, Func<T, string> positionOf, Action<Utf8JsonWriter, T> write)
+        HttpContext context, string field, IAsyncEnumerable<T> items, Func<T, string> positionOf, Action<Utf8JsonWriter, T> write,
+        Func<T, bool>? matches = null)
     {
-        int left = MapApi.LimitOf(context.Request.Query["limit"].ToString());
+        int left = MapApi.LimitOf(context.Request.Query["limit"].ToString()), examined = 0;
         using var bytes = new MemoryStream();
         using var json = new Utf8JsonWriter(bytes, JsonText.WriterOptions);
         string? next = null;
@@ -18,11 +22,13 @@ internal static class JsonPage
         json.WriteStartArray(field);
         await foreach (var item in items.ConfigureAwait(false))
         {
-            if (left-- == 0 || bytes.Length + json.BytesPending > MapApi.PageBytes)
+            if (left == 0 || examined++ == MaxExamined || bytes.Length + json.BytesPending > MapApi.PageBytes)
             {
                 next = positionOf(item);
                 break;
             }
+            if (matches?.Invoke(item) == false) continue;
+            left--;
             json.WriteStartObject();
             write(json, item);
             json.WriteEndObject();
@@ -46,5 +52,5 @@ internal static class JsonPage
         return text.Length % 2 == 0 && text.All(char.IsAsciiHexDigit) ? Convert.FromHexString(text) : throw InvalidPosition();
     }
 
-    private static FormatException InvalidPosition() => new("from: it must be the field 'next' of the previous page");
+    public static FormatException InvalidPosition() => new("from: it must be the field 'next' of the previous page");
 }

@@ -95,7 +95,7 @@ internal sealed class MapApi(MemberClient member, DataRequestRunner answers, Map
 
     private const string Changed = "the entry was changed or removed: read it again";
 
-    private static Task NotFoundAsync(HttpContext context) => Reply.ErrorAsync(context, 404, "there is no such entry");
+    public static Task NotFoundAsync(HttpContext context) => Reply.ErrorAsync(context, 404, "there is no such entry");
 
     // ---- Many entries
 

@@ -8,10 +8,13 @@ internal sealed class PrimitiveApi(MemberClient member)
 {
     public Task ListAsync(HttpContext context)
     {
-        string prefix = context.Request.Query["prefix"].ToString();
-        var primitives = PagesOf(context).ReadFromAsync(JsonPage.BytesFrom(context), prefix, KindOf(context), CancellationToken.None);
+        var query = context.Request.Query;
+        string prefix = query["prefix"].ToString(), part = query["contains"].ToString();
+        var pages = PagesOf(context, 1 + (part.Length > 0 ? JsonPage.MaxExamined : MapApi.LimitOf(query["limit"].ToString())));
+        var primitives = pages.ReadFromAsync(JsonPage.BytesFrom(context), prefix, KindOf(context), CancellationToken.None);
         return JsonPage.SendAsync(context, "primitives", primitives, static one => Convert.ToHexStringLower(one.Position),
-            static (json, one) => InventoryJson.Write(json, one.Primitive));
+            static (json, one) => InventoryJson.Write(json, one.Primitive),
+            one => one.Primitive.Name.Contains(part, StringComparison.Ordinal));
     }
 
     /// <summary>Describes or deletes one primitive. A broken connection does not interrupt the deletion.</summary>
@@ -23,7 +26,7 @@ internal sealed class PrimitiveApi(MemberClient member)
         bool deletes = HttpMethods.IsDelete(context.Request.Method);
         if (deletes && await member.GroupOf(context).DeletePrimitiveAsync(kind, name).ConfigureAwait(false))
             context.Response.StatusCode = StatusCodes.Status204NoContent;
-        else if (!deletes && await PagesOf(context).FindAsync(kind, name, CancellationToken.None).ConfigureAwait(false) is { } found)
+        else if (!deletes && await PagesOf(context, 1).FindAsync(kind, name, CancellationToken.None).ConfigureAwait(false) is { } found)
             await MapApi.SendAsync(context, json => InventoryJson.Write(json, found)).ConfigureAwait(false);
         else await Reply.ErrorAsync(context, 404, $"the {path.Name} does not exist or is empty").ConfigureAwait(false);
     }
@@ -35,7 +38,8 @@ internal sealed class PrimitiveApi(MemberClient member)
             static one => EntryJson.VersionOf(one.Position), static (json, one) => InventoryJson.Write(json, one.Request));
     }
 
-    private PrimitivePages PagesOf(HttpContext context) => new(member.Open(context), member.GroupOf(context).Name);
+    private PrimitivePages PagesOf(HttpContext context, int expected) =>
+        new(member.Open(context), member.GroupOf(context).Name) { Expected = expected };
 
     private static QuoratePrimitiveKind? KindOf(HttpContext context) =>
         context.Request.Query["kind"].ToString() is { Length: > 0 } kind ? KindNames.Parse(kind) : null;

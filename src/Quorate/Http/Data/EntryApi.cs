@@ -1,0 +1,97 @@
+using System.Buffers.Text;
+using System.Text;
+using System.Text.Json;
+using Microsoft.AspNetCore.Http;
+using Quorate.Client;
+using Quorate.Wire;
+
+namespace Quorate.Http.Data;
+
+/// <summary>
+/// The HTTP API that searches a map and describes its entries (docs/http.md). Unlike <see cref="MapApi"/>, it reads only the first bytes
+/// of each listed value, so that it can be polled.
+/// </summary>
+internal sealed class EntryApi(MemberClient member)
+{
+    public Task HandleAsync(HttpContext context)
+    {
+        var path = DataPath.Of(context);
+        var map = member.GroupOf(context).RowsOf(PrimitiveKind.Map, path.Name);
+        return path.Key is { } key ? DescribeAsync(context, map, key) : ListAsync(context, map);
+    }
+
+    private async Task ListAsync(HttpContext context, DataRows map)
+    {
+        var query = context.Request.Query;
+        byte[] prefix = Encoding.UTF8.GetBytes(query["prefix"].ToString()), part = Encoding.UTF8.GetBytes(query["contains"].ToString());
+        if (part.Length > BrowseQuery.MaxContainsBytes)
+            throw new FormatException($"contains: the text has {part.Length} bytes; the limit is {BrowseQuery.MaxContainsBytes}");
+        string from = query["from"].ToString();
+        var range = KeyRange.WithPrefix(prefix).From(Base64Url.IsValid(from) ? Base64Url.DecodeFromChars(from)
+            : throw JsonPage.InvalidPosition());
+        if (query["start"].ToString() is { Length: > 0 } start)
+            range = range.From(await EncodeAsync(context, map, start).ConfigureAwait(false));
+        int limit = MapApi.LimitOf(query["limit"].ToString());
+        var page = await BrowsedPage.ReadAsync(map, new(range.First, range.End, part, limit, BrowseQuery.MaxWork, ValuePreview.MaxBytes))
+            .ConfigureAwait(false);
+        if (prefix.Length + part.Length > 0 && page.Family.IsKnown && page.Family != KeyFamily.String)
+            throw new FormatException($"cannot search for text: the keys of {map} are of type {page.Family}; start at a key instead");
+        await MapApi.SendAsync(context, json => WritePage(json, map, page)).ConfigureAwait(false);
+    }
+
+    /// <summary>Sends one entry. Its value is neither read nor sent if it still has the version that the caller knows.</summary>
+    private async Task DescribeAsync(HttpContext context, DataRows map, string text)
+    {
+        byte[] key = await EncodeAsync(context, map, text).ConfigureAwait(false);
+        string known = context.Request.Query["known"].ToString();
+        var page = await BrowsedPage.ReadOneAsync(map, key, known.Length > 0 ? 0 : int.MaxValue).ConfigureAwait(false);
+        if (page.Rows is [var found] && found.Value.Length < found.Size && EntryJson.VersionOf(found.Version) != known)
+            page = await BrowsedPage.ReadOneAsync(map, key, int.MaxValue).ConfigureAwait(false);
+        await (page.Rows is not [var row] ? MapApi.NotFoundAsync(context) : MapApi.SendAsync(context, json =>
+        {
+            WriteEntry(json, map, KeysOf(page), row);
+            json.WriteBase64String("keyBase64", row.Key);
+            json.WriteNumber("size", row.Size);
+            if (EntryJson.VersionOf(row.Version) != known) json.WriteBase64String("base64", row.Value);
+        })).ConfigureAwait(false);
+    }
+
+    /// <summary>Encodes a key. A named key type spares the query for the recorded one, which may reach every partition.</summary>
+    private async Task<byte[]> EncodeAsync(HttpContext context, DataRows map, string key)
+    {
+        var keys = context.Request.Query["keyType"].ToString() is { Length: > 0 } type ? TextKeys.Of(type)
+            : (await MapApi.OpenAsync(context, member, map.Name, key).ConfigureAwait(false)).Keys;
+        return keys.BytesOf(key);
+    }
+
+    private static KeyFormat<string> KeysOf(BrowsedPage page) => TextKeys.Of(page.Family.IsKnown ? page.Family : KeyFamily.String);
+
+    private static void WritePage(Utf8JsonWriter json, DataRows map, BrowsedPage page)
+    {
+        var keys = KeysOf(page);
+        if (page.Family.IsKnown) json.WriteString("keyType", page.Family.ToString());
+        json.WriteStartArray("entries");
+        foreach (var row in page.Rows)
+        {
+            json.WriteStartObject();
+            WriteEntry(json, map, keys, row);
+            ValuePreview.Write(json, row.Value, row.Size);
+            json.WriteEndObject();
+        }
+        json.WriteEndArray();
+        if (page.Next is { } next) json.WriteString("next", Base64Url.EncodeToString(next));
+    }
+
+    /// <summary>Writes the key as text only if that text encodes to the same bytes, so that it never addresses another entry.</summary>
+    private static void WriteEntry(Utf8JsonWriter json, DataRows map, KeyFormat<string> keys, BrowsedRow row)
+    {
+        bool isText = map.ReadKey(keys, row.Key).TryGet(out string? text) && keys.BytesOf(text).AsSpan().SequenceEqual(row.Key);
+        json.WriteString("key", isText ? text : Convert.ToHexString(row.Key));
+        json.WriteString("keyType", isText ? keys.Family.ToString() : "bytes");
+        json.WriteString("version", EntryJson.VersionOf(row.Version));
+        if (row.IsOwned) json.WriteBoolean("ephemeral", true);
+        if (row.TtlMillis == 0) return;
+        json.WriteNumber("ttlMs", row.TtlMillis);
+        json.WriteNumber("remainingMs", row.RemainingMillis);
+    }
+}
