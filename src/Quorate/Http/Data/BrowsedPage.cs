@@ -6,7 +6,8 @@ namespace Quorate.Http.Data;
 /// <summary>All matching entries of a map from a query's first key up to <paramref name="Next"/>, in key order.</summary>
 /// <param name="Family">The map's key family, which is unknown if the map is empty or has not recorded one.</param>
 /// <param name="Next">The key at which to continue, or null at the end.</param>
-internal sealed record BrowsedPage(KeyFamily Family, IReadOnlyList<BrowsedRow> Rows, byte[]? Next)
+/// <param name="Partitions">The number of partitions that were read.</param>
+internal sealed record BrowsedPage(KeyFamily Family, IReadOnlyList<BrowsedRow> Rows, byte[]? Next, int Partitions = 1)
 {
     /// <summary>The least work that justifies a request to a partition.</summary>
     private const int MinWork = 16 * 1024;
@@ -29,7 +30,8 @@ internal sealed record BrowsedPage(KeyFamily Family, IReadOnlyList<BrowsedRow> R
         var rows = pages.SelectMany(static page => page.Rows).Where(row => next is null || s_order.Compare(row.Key, next) < 0)
             .OrderBy(static row => row.Key, s_order).ToList();
         var family = pages.Select(static page => page.Family).FirstOrDefault(static recorded => recorded.IsKnown);
-        return rows.Count > query.MaxRows ? new(family, rows[..query.MaxRows], rows[query.MaxRows].Key) : new(family, rows, next);
+        if (rows.Count > query.MaxRows) (rows, next) = (rows[..query.MaxRows], rows[query.MaxRows].Key);
+        return new(family, rows, next, parts.Length);
     }
 
     /// <summary>Reads at most the entry with this key, from its partition alone.</summary>

@@ -70,6 +70,7 @@ internal sealed class EntryApi(MemberClient member)
     {
         var keys = KeysOf(page);
         if (page.Family.IsKnown) json.WriteString("keyType", page.Family.ToString());
+        json.WriteNumber("partitions", page.Partitions);
         json.WriteStartArray("entries");
         foreach (var row in page.Rows)
         {

@@ -1,0 +1,152 @@
+using System.Text;
+using Quorate.Http.Data;
+
+namespace Quorate.Browser.Tests.Maps;
+
+/// <summary>Tests the value editor and the version checks, with map entries.</summary>
+[Collection(nameof(MapCluster))]
+public sealed class MapEditingTests(MapCluster cluster)
+{
+    [BrowserFact]
+    public async Task A_conflict_keeps_both_values_until_the_user_decides()
+    {
+        var map = cluster.Client.GetMap<string, string>("theme");
+        await map.SetAsync("color", "red");
+        await using var tab = await cluster.OpenAsync("name=theme&key=color");
+        await Expect(tab.Field("Value")).ToHaveValueAsync("\"red\"");
+        await map.SetAsync("color", "green");
+        await Expect(tab.Field("Value")).ToHaveValueAsync("\"green\"");
+        await tab.Field("Value").FillAsync("\"mine\"");
+        await InterceptSaveAsync(tab, async route =>
+        {
+            await map.SetAsync("color", "theirs");
+            await route.ContinueAsync();
+        });
+        await Expect(tab.Field("Current value")).ToHaveValueAsync("\"theirs\"");
+        await Expect(tab.Field("Value")).ToHaveValueAsync("\"mine\"");
+        await tab.CheckAppearanceAsync("maps-conflict");
+        await tab.Button("Overwrite").ClickAsync();
+        await map.SetAsync("color", "unseen");
+        await Expect(tab.Field("Current value")).ToHaveValueAsync("\"unseen\"");
+        Assert.Equal(412, await ChangeAsync(tab, () => tab.ChooseAsync("Overwrite")));
+        await tab.Button("Overwrite").ClickAsync();
+        Assert.Equal(200, await ChangeAsync(tab, () => tab.ChooseAsync("Overwrite")));
+        Assert.Equal("mine", (await map.GetAsync("color"))!.Value);
+
+        await tab.Field("Value").FillAsync("\"draft\"");
+        await tab.Button("Delete").ClickAsync();
+        await map.SetAsync("color", "kept");
+        await tab.ChooseAsync("Delete");
+        await Expect(tab.Dialog).ToContainTextAsync("changed or removed");
+        await tab.ChooseAsync("Cancel");
+        await tab.Button("Discard changes").ClickAsync();
+        await Expect(tab.Field("Value")).ToHaveValueAsync("\"kept\"");
+        await tab.Field("Value").FillAsync("\"late\"");
+        Assert.True(await map.RemoveAsync("color"));
+        await Expect(tab.Main).ToContainTextAsync("no longer exists");
+        await Expect(tab.Field("Value")).ToHaveValueAsync("\"late\"");
+        await Expect(tab.Field("Value")).ToBeFocusedAsync();
+    }
+
+    [BrowserFact]
+    public async Task An_unknown_outcome_is_reported_until_the_value_is_seen()
+    {
+        await cluster.Client.GetMap<string, int>("unknown").SetAsync("k", 1);
+        await using var tab = await cluster.OpenAsync("name=unknown&key=k");
+        await tab.Field("Value").FillAsync("2");
+        await InterceptSaveAsync(tab, route => route.AbortAsync());
+        await Expect(tab.Main).ToContainTextAsync("The outcome is unknown");
+        await InterceptSaveAsync(tab, async route =>
+        {
+            await cluster.Client.GetMap<string, int>("unknown").SetAsync("k", 2);
+            await route.FulfillAsync(new() { Status = 504 });
+        });
+        await Expect(tab.Page.GetByText("The stored value now equals yours.")).ToBeVisibleAsync();
+        await Expect(tab.Main).Not.ToContainTextAsync("The outcome is unknown");
+    }
+
+    [BrowserFact]
+    public async Task A_save_changes_only_what_was_edited()
+    {
+        (string Stored, string Shown, string Typed, string Saved)[] cases = // stored bytes are written in Latin-1
+        [
+            ("[9007199254740993, 1.0]", "[9007199254740993, 1.0]", "[9007199254740993, 2.0]", "[9007199254740993, 2.0]"),
+            ("\u00ef\u00bb\u00bfa\r\nb", "a\nb", "a\nb\nc", "\u00ef\u00bb\u00bfa\r\nb\r\nc"),
+            ("a\r\n\n", "61 0d 0a 0a", "62 0d 0a 0a", "b\r\n\n"), ("\u00ff\0", "ff 00", "ff00 01", "\u00ff\0\u0001"),
+            ("", "", " x ", " x "), ("x", "x", "", ""),
+        ];
+        var map = cluster.Client.GetMap<int, byte[]>("exact");
+        await using var tab = await cluster.OpenAsync("");
+        foreach (var (key, (stored, shown, typed, saved)) in cases.Index())
+        {
+            await map.SetAsync(key, Encoding.Latin1.GetBytes(stored));
+            await cluster.GoAsync(tab, $"name=exact&key={key}");
+            await Expect(tab.Field("Value")).ToHaveValueAsync(shown);
+            await tab.Field("Value").FillAsync(typed);
+            await SaveAsync(tab);
+            Assert.Equal(saved, Encoding.Latin1.GetString((await map.GetAsync(key))!.Value));
+        }
+        await tab.Button("JSON").ClickAsync();
+        await Expect(tab.Main).ToContainTextAsync("not valid JSON");
+        await tab.Field("Value").FillAsync("""{"2":1e400,"1":"\", [\\","1":[]}""");
+        await tab.Button("Indent").ClickAsync();
+        await Expect(tab.Field("Value")).ToHaveValueAsync("{\n  \"2\": 1e400,\n  \"1\": \"\\\", [\\\\\",\n  \"1\": []\n}");
+        await SaveAsync(tab);
+        await tab.Button("Text").ClickAsync();
+        await tab.Field("Value").FillAsync("ab");
+        await Expect(tab.Main).ToContainTextAsync("The stored value is a JSON object, and this value is not.");
+        await tab.Button("Hex").ClickAsync();
+        await Expect(tab.Field("Value")).ToHaveValueAsync("61 62");
+        await tab.Field("Value").FillAsync("6 162");
+        await Expect(tab.Button("Save")).ToBeDisabledAsync();
+    }
+
+    [BrowserFact]
+    public async Task The_largest_value_is_uploaded_and_downloaded()
+    {
+        var map = cluster.Client.GetMap<string, byte[]>("files");
+        await map.SetAsync("k", [0]);
+        byte[] largest = [.. Enumerable.Range(0, MapApi.MaxBodyBytes).Select(i => (byte)i)];
+        await using var tab = await cluster.OpenAsync("name=files&key=k");
+        await UploadAsync([.. largest, 0]);
+        await Expect(tab.Main).ToContainTextAsync("The value has 1,048,577 bytes.");
+        await UploadAsync(largest);
+        await SaveAsync(tab);
+        Assert.Equal(largest, (await map.GetAsync("k"))!.Value);
+        await tab.Page.ReloadAsync();
+        var download = await tab.Page.RunAndWaitForDownloadAsync(() => tab.Button("Download").ClickAsync());
+        Assert.Equal(largest, await File.ReadAllBytesAsync(await download.PathAsync()));
+
+        async Task UploadAsync(byte[] bytes) => await (await tab.Page.RunAndWaitForFileChooserAsync(() => tab.Button("Upload").ClickAsync()))
+            .SetFilesAsync(new FilePayload { Name = "file", MimeType = "application/octet-stream", Buffer = bytes });
+    }
+
+    [BrowserFact]
+    public async Task An_edit_keeps_the_time_to_live_and_asks_before_it_detaches_a_session()
+    {
+        var map = cluster.Client.GetMap<string, int>("lifetimes");
+        await map.SetAsync("expiring", 1, TimeSpan.FromHours(1));
+        await using var registered = await map.RegisterAsync("registered", 1);
+        await using var tab = await cluster.OpenAsync("name=lifetimes&key=expiring");
+        await tab.Field("Value").FillAsync("2");
+        await SaveAsync(tab);
+        Assert.Equal(3_600_000, (int)(await cluster.Members.GetAsync("api/entries/lifetimes/expiring"))["ttlMs"]!);
+        await cluster.GoAsync(tab, "name=lifetimes&key=registered");
+        await Expect(tab.Field("Value")).Not.ToBeEditableAsync();
+        await tab.Field("Edit it and make it permanent").CheckAsync();
+        await tab.Field("Value").FillAsync("2");
+        await SaveAsync(tab);
+        await Expect(tab.Main).ToContainTextAsync("Never");
+    }
+
+    private static async Task SaveAsync(ConsoleTab tab) => Assert.Equal(200, await ChangeAsync(tab, () => tab.Button("Save").ClickAsync()));
+
+    private static async Task<int> ChangeAsync(ConsoleTab tab, Func<Task> click) =>
+        (await tab.Page.RunAndWaitForResponseAsync(click, response => response.Request.Method == "PUT")).Status;
+
+    private static async Task InterceptSaveAsync(ConsoleTab tab, Func<IRoute, Task> handle)
+    {
+        await tab.Page.RouteAsync(url => url.Contains("/api/maps/", StringComparison.Ordinal), handle, new() { Times = 1 });
+        await tab.Button("Save").ClickAsync();
+    }
+}
