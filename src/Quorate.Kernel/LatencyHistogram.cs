@@ -26,6 +26,9 @@ internal sealed class LatencyHistogram
 
     public long SumMicros { get; private set; }
 
+    /// <summary>Gets the number of samples in each bucket.</summary>
+    public ReadOnlySpan<long> Counts => _counts;
+
     public long Count => _counts.Sum();
 
     /// <summary>Adds a number of samples of the same duration.</summary>

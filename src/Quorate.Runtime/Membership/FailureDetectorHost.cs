@@ -127,6 +127,9 @@ internal sealed class FailureDetectorHost(Mesh mesh, ReplicaId self, bool checks
         ProcessOutbox();
     }
 
+    /// <summary>Gets the release that a member has announced, or an empty string.</summary>
+    public string VersionOf(ReplicaId member) => _entries.TryGetValue(new PeerId(member.Value), out var known) ? known.Line.Version : "";
+
     /// <summary>Gets the member that a client is reported to be connected to, or none.</summary>
     public ReplicaId MemberOf(ulong client) =>
         _entries.TryGetValue(new PeerId(client), out var known) && known.Line.IsAlive ? new ReplicaId((byte)known.Line.ViaMember) : default;

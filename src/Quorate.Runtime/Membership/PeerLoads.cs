@@ -19,6 +19,32 @@ internal readonly record struct MeasuredLoad(long FreeBytes, long DiskBytes, lon
 
     /// <summary>Gets the Unix time at which a certificate expires that is due for renewal, or 0 if none is due.</summary>
     public long CertificateDueMillis { get; init; }
+
+    public long MemoryBytes { get; init; }
+
+    /// <summary>Gets the limit for <see cref="MemoryBytes"/>, or 0 if the release does not report it.</summary>
+    public long MemoryBudget { get; init; }
+
+    /// <summary>Gets the time between scheduled backups: -1 without a schedule, and 0 if the release does not report it.</summary>
+    public long BackupIntervalMillis { get; init; }
+
+    /// <summary>Gets the Unix time of the newest scheduled backup: 0 if there is none, and -1 until the files have been listed.</summary>
+    public long BackupMillis { get; init; }
+
+    public bool HasBackupFailed { get; init; }
+
+    /// <summary>Lists the numbers that were added to frames and flight records over time. New ones go at the end.</summary>
+    public long[] OptionalNumbers() =>
+        [SlowSyncMicros, CertificateDueMillis, MemoryBytes, MemoryBudget, BackupIntervalMillis, BackupMillis, HasBackupFailed ? 1 : 0];
+
+    /// <summary>Sets the <see cref="OptionalNumbers"/>. Those that an older release did not send are 0.</summary>
+    public MeasuredLoad WithOptionalNumbers(long[] numbers) => this with
+    {
+        SlowSyncMicros = numbers.ElementAtOrDefault(0), CertificateDueMillis = numbers.ElementAtOrDefault(1),
+        MemoryBytes = numbers.ElementAtOrDefault(2), MemoryBudget = numbers.ElementAtOrDefault(3),
+        BackupIntervalMillis = numbers.ElementAtOrDefault(4), BackupMillis = numbers.ElementAtOrDefault(5),
+        HasBackupFailed = numbers.ElementAtOrDefault(6) != 0,
+    };
 }
 
 /// <summary>A member's latest report of its load and disk space.</summary>
@@ -37,7 +63,7 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
     /// <summary>Bounds on what a faulty peer can report. Both are far above what a member can hold.</summary>
     private const long MaxPartitions = 1024, MaxDataBytes = 1L << 48;
 
-    private const int MaxTextBytes = 512, MinNumbers = 5, Numbers = 7, PartitionBytes = 20, KeptReports = 3;
+    private const int MaxTextBytes = 512, MinNumbers = 5, MaxOptionalNumbers = 32, PartitionBytes = 20, KeptReports = 3;
     private readonly Queue<SortedList<int, long>> _applied = new(); // by partition, at this member's last reports
     private readonly SortedList<int, (long Applied, long Bytes)>?[] _held = new SortedList<int, (long, long)>?[256];
     private readonly PeerLoad?[] _loads = new PeerLoad?[256];
@@ -91,14 +117,14 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
     private void Send(ReplicaId peer, in MeasuredLoad measured, IReadOnlyList<Partition> partitions)
     {
         if (mesh.Begin(peer, FrameKind.Load) is not { } w) return;
-        w.Int32(Numbers);
+        long[] optional = measured.OptionalNumbers();
+        w.Int32(MinNumbers + optional.Length);
         w.Int64(measured.FreeBytes);
         w.Int64(measured.DiskBytes);
         w.Int64(measured.RequestsPerSecond);
         w.Int64(sessions.ConnectionCount);
         w.Int64(sessions.AppliedIndex);
-        w.Int64(measured.SlowSyncMicros);
-        w.Int64(measured.CertificateDueMillis);
+        foreach (long number in optional) w.Int64(number);
         byte[] http = Encoding.UTF8.GetBytes(measured.Http);
         w.Sized(http.Length > MaxTextBytes ? [] : http);
         w.Int32(partitions.Count);
@@ -119,7 +145,8 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
         if (count < MinNumbers) return false;
         long free = r.Int64(), disk = r.Int64(), requests = r.Int64(), connections = r.Int64(), applied = r.Int64();
         var more = new ByteReader(r.Bytes((count - MinNumbers) * 8));
-        var (slowSync, certificateDue) = count < Numbers ? (0, 0) : (more.Int64(), more.Int64());
+        long[] optional = new long[Math.Min(count - MinNumbers, MaxOptionalNumbers)];
+        for (int i = 0; i < optional.Length; i++) optional[i] = more.Int64();
         var http = r.Sized();
         if (r.Failed || http.Length > MaxTextBytes || !ReadPartitions(from.Id, ref r)) return false;
         Progress.OnReport(from.Id, applied, _held[from.Id.Value]!);
@@ -127,10 +154,7 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
         _committed[from.Id.Value] = committed;
         string where = Encoding.UTF8.GetString(http);
         // Control characters are rejected, because the address is shown on terminals.
-        var measured = new MeasuredLoad(free, disk, requests, where.Any(char.IsControl) ? "" : where)
-        {
-            SlowSyncMicros = slowSync, CertificateDueMillis = certificateDue,
-        };
+        var measured = new MeasuredLoad(free, disk, requests, where.Any(char.IsControl) ? "" : where).WithOptionalNumbers(optional);
         _loads[from.Id.Value] = new PeerLoad(measured, (int)Math.Clamp(connections, 0, int.MaxValue), applied,
             Math.Max(0, committed - applied), applied < before);
         return true;

@@ -280,6 +280,7 @@ internal static class OperationTable
                 Http(route, Permission.None, Probe, HttpVerb.Get, HttpVerb.Head);
             foreach (string route in (string[])["/api/topology", "/api/topology/partitions"])
                 Http(route, Permission.None, None, HttpVerb.Get, HttpVerb.Head);
+            Http("/api/overview", Permission.None, None, HttpVerb.Get, HttpVerb.Head);
             string[] others = ["/", "/health/safe-to-stop", "/api/status", "/api/members", "/api/groups", "/api/openapi.json"];
             foreach (string route in others) Http(route, Permission.None, None, HttpVerb.Get, HttpVerb.Head);
         }

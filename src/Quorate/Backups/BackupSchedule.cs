@@ -17,6 +17,7 @@ internal sealed class BackupSchedule
     private readonly QuorateMember _member;
     private readonly DateTimeOffset _started = DateTimeOffset.UtcNow;
     private volatile Outcomes _outcomes = new(null, 0, null);
+    private volatile bool _hasListed;
 
     public BackupSchedule(QuorateMember member)
     {
@@ -33,6 +34,9 @@ internal sealed class BackupSchedule
 
     /// <summary>Gets the age of the newest backup. If all attempts have failed it is huge, so that restarts cannot hide that.</summary>
     public TimeSpan Age => DateTimeOffset.UtcNow - (_outcomes.Newest ?? (Failures > 0 ? DateTimeOffset.UnixEpoch : _started));
+
+    /// <inheritdoc cref="Runtime.Membership.MeasuredLoad.BackupMillis"/>
+    public long NewestMillis => _hasListed ? _outcomes.Newest?.ToUnixTimeMilliseconds() ?? 0 : -1;
 
     public long Failures => _outcomes.Failures;
 
@@ -75,6 +79,7 @@ internal sealed class BackupSchedule
         ulong cluster = await _member.QueryAsync(static member => member.ClusterId, stop).ConfigureAwait(false);
         var folder = new BackupFolder(Path.GetFullPath(options.BackupDirectory), cluster, options.Id);
         if (folder.TimesUpTo(DateTimeOffset.UtcNow) is [var newest, ..]) _outcomes = _outcomes with { Newest = newest };
+        _hasListed = true;
         folder.Prepare();
         bool isDue = _outcomes.Newest is null || Age >= Interval;
         return (folder, isDue ? AtMostInterval(s_maxSpread) * ((options.Id - 1) % Slots) / Slots : AtMostInterval(Interval - Age));

@@ -9,6 +9,8 @@ namespace Quorate.Hosting;
 /// <summary>Describes the disks and certificates that need attention, from what the reachable members have reported.</summary>
 internal static class ResourceWarnings
 {
+    public const string NearlyFull = "is nearly full", Slow = "is slow";
+
     /// <summary>A disk with this much free space is never nearly full, however large it is.</summary>
     private const long AmpleBytes = 10_000_000_000;
 
@@ -29,10 +31,10 @@ internal static class ResourceWarnings
     {
         string member = string.Create(CultureInfo.InvariantCulture, $"member {id}");
         if (load.FreeBytes is >= 0 and < AmpleBytes && load.FreeBytes < load.DiskBytes / 10)
-            yield return $"the disk of {member} is nearly full ({MemoryLimits.Text(load.FreeBytes)} free)";
+            yield return $"the disk of {member} {NearlyFull} ({MemoryLimits.Text(load.FreeBytes)} free)";
         if (load.SlowSyncMicros > 0)
             yield return string.Create(CultureInfo.InvariantCulture,
-                $"the disk of {member} is slow (a sync takes {load.SlowSyncMicros / 1000:#,0} ms)");
+                $"the disk of {member} {Slow} (a sync takes {load.SlowSyncMicros / 1000:#,0} ms)");
         if (load.CertificateDueMillis > 0 && load.CertificateDueMillis <= DateTimeOffset.MaxValue.ToUnixTimeMilliseconds())
             yield return $"a TLS certificate of {member} {(load.CertificateDueMillis < wallMillis ? "expired" : "expires")} at "
                 + ClusterSummary.FormatTime(MemberViews.TimeOf(load.CertificateDueMillis), "");

@@ -1,6 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.Logging;
 using Quorate.Doors;
+using Quorate.Http.Overview;
 using Quorate.Migration.Import;
 using Quorate.Runtime;
 using Quorate.Runtime.Bootstrap;
@@ -79,6 +80,8 @@ internal sealed class MemberRunner : IAsyncDisposable
     public EventLogQueue EventLog { get; } = new();
 
     public LifecycleLog Lifecycle { get; }
+
+    public MemberHistory History { get; } = new();
 
     /// <summary>The HTTP address that is advertised to other members; empty for none.</summary>
     public string Http { get; set; }
@@ -172,6 +175,7 @@ internal sealed class MemberRunner : IAsyncDisposable
         _disk = new FileDisk(_network.Wakeup.Signal);
         Import = new ImportStart(_disk, Options, EventLog).Run(ImportCancellation);
         _turn = _kind.Open();
+        _turn.History = History;
         _turn.Served = _serving.SetResult;
         _turn.BecameReady = _ready.SetResult;
         _eventLoop = new EventLoop(_network, _turn, EventLog,

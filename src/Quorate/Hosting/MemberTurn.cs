@@ -1,3 +1,4 @@
+using Quorate.Http.Overview;
 using Quorate.Runtime;
 using Quorate.Runtime.Recorder;
 using Quorate.Runtime.Recorder.Capture;
@@ -44,6 +45,9 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
 
     /// <summary>Raised on the main loop, once, when the member serves and has caught up.</summary>
     public Action? BecameReady { get; set; }
+
+    /// <summary>Receives each status that is built for the level.</summary>
+    public MemberHistory? History { get; set; }
 
     /// <summary>The journal write failure that stopped the member, if any.</summary>
     public DiskException? Failed { get; private set; }
@@ -115,10 +119,11 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
         if (now.Micros < _nextMetrics && !hasChanged) return;
         _nextMetrics = now.Micros + MetricsIntervalMicros;
         var watch = EventLoop!.Watch;
-        Volatile.Write(ref _metrics, source.Collect(now) with
+        var collected = source.Collect(now);
+        Volatile.Write(ref _metrics, collected with
         {
             AtMicros = now.Micros, Serving = serving, SlowTurns = watch.SlowTurns, LongestTurnMicros = watch.LongestMicros,
-            AllocatedBytes = GC.GetAllocatedBytesForCurrentThread(), CaughtUp = caughtUp, Level = LevelAt(now, hasChanged),
+            AllocatedBytes = GC.GetAllocatedBytesForCurrentThread(), CaughtUp = caughtUp, Level = LevelAt(now, hasChanged, collected),
         });
         if (!serving) return;
         if (Served is { } served)
@@ -133,10 +138,12 @@ internal sealed class MemberTurn(Member member, TurnClock clock, IMetricsSource 
     }
 
     /// <summary>Describing the member allocates, so the level is refreshed only once per second, or when serving changes.</summary>
-    private string LevelAt(Instant now, bool hasChanged)
+    private string LevelAt(Instant now, bool hasChanged, LoopMetrics collected)
     {
         if (now.Micros < _nextLevel && !hasChanged) return _metrics.Level;
         _nextLevel = now.Micros + LevelMicros;
-        return describe(member).Level;
+        var status = describe(member);
+        History?.Observe(now, member, status, collected, EventLoop!.Watch.Latencies);
+        return status.Level;
     }
 }

@@ -121,14 +121,11 @@ public sealed partial class QuorateMember : IRunnable
         }
         try
         {
-            var load = _meter!.Measure(Metrics.Received, Http);
+            var load = _meter!.Measure(Metrics, Http, Backups);
             _runner.Post(member =>
             {
                 _recording?.Ask(RecordAsk.Load,
-                [
-                    load.FreeBytes, load.DiskBytes, load.RequestsPerSecond, load.BusyPercent, load.SlowSyncMicros,
-                    load.CertificateDueMillis,
-                ], load.Http);
+                    [load.FreeBytes, load.DiskBytes, load.RequestsPerSecond, load.BusyPercent, .. load.OptionalNumbers()], load.Http);
                 member.Measured(load);
             }, static _ => { });
         }

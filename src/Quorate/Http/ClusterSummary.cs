@@ -26,7 +26,7 @@ internal static class ClusterSummary
     /// <summary>Appends the warnings that may explain an outage, such as an expired certificate.</summary>
     private static string WithResources(MemberStatus s, string text) => string.Join("; ", s.ResourceWarnings.Prepend(text));
 
-    private static bool IsRingAlone(MemberStatus s) => s.Protocol.StartsWith("totem ", StringComparison.Ordinal);
+    public static bool IsRingAlone(MemberStatus s) => s.Protocol.StartsWith("totem ", StringComparison.Ordinal);
 
     private static (string, string) Forming(MemberStatus s)
     {
@@ -64,11 +64,7 @@ internal static class ClusterSummary
     private static IEnumerable<string> Problems(MemberStatus s, MemberView[] missing)
     {
         if (missing.Length > 0) yield return Missing(s, missing) + Tolerance(s);
-        var full = s.Members.Where(m => m.LowSpace || (m.Id == s.Id && s.LowSpace)).ToArray();
-        string refused = s.WritesRefused ? ": new writes are refused" : "";
-        if (full.Length == 1) yield return $"the disk of {DescribeMembers(full)} is full{refused}";
-        else if (full.Length > 1) yield return $"the disks of {DescribeMembers(full)} are full{refused}";
-        else if (s.WritesRefused) yield return "disks are full" + refused;
+        if (FullDisks(s) is { } full) yield return full;
         foreach (string warning in s.MemoryWarnings.Concat(s.ResourceWarnings)) yield return warning;
         foreach (var m in s.Members)
             if (m is { Linked: true, Lags: true, Behind: { } behind }) yield return $"member {Text(m.Id)} is {Text(behind)} entries behind";
@@ -80,7 +76,19 @@ internal static class ClusterSummary
         if (groups.Length > 0) yield return ListFormat.JoinTruncated(groups, "; ");
     }
 
-    private static string? ProblemOf(GroupStatus g)
+    /// <summary>Describes the full disks, or returns null if there are none.</summary>
+    public static string? FullDisks(MemberStatus s)
+    {
+        var full = s.Members.Where(m => IsFull(s, m)).ToArray();
+        string refused = s.WritesRefused ? ": new writes are refused" : "";
+        return full.Length == 1 ? $"the disk of {DescribeMembers(full)} is full{refused}"
+            : full.Length > 1 ? $"the disks of {DescribeMembers(full)} are full{refused}"
+            : s.WritesRefused ? "disks are full" + refused : null;
+    }
+
+    public static bool IsFull(MemberStatus s, MemberView m) => m.LowSpace || (m.Id == s.Id && s.LowSpace);
+
+    public static string? ProblemOf(GroupStatus g)
     {
         string silent = g.Silent == 1 ? "1 partition is unavailable on this member"
             : $"{Text(g.Silent)} partitions are unavailable on this member";
@@ -109,7 +117,7 @@ internal static class ClusterSummary
         time.Length < 19 ? time : (today.StartsWith(time[..10], StringComparison.Ordinal) ? "" : time[..10] + " ") + time[11..19] + " UTC";
 
     /// <summary>Lists members with the reasons why they are unreachable, as in "members 2 and 3 (connection refused)".</summary>
-    private static string DescribeMembers(MemberView[] members)
+    public static string DescribeMembers(MemberView[] members)
     {
         string reason = members[0].Why;
         if (members.Any(m => m.Why != reason)) return JoinWithAnd([.. members.Select(m => DescribeMembers([m]))]);
@@ -117,7 +125,9 @@ internal static class ClusterSummary
         return $"{(members.Length == 1 ? "member" : "members")} {which}{(reason.Length == 0 ? "" : $" ({reason})")}";
     }
 
-    private static string JoinWithAnd(string[] names) => names.Length == 1 ? names[0] : $"{string.Join(", ", names[..^1])} and {names[^1]}";
+    public static string Capitalize(string text) => char.ToUpperInvariant(text[0]) + text[1..];
+
+    public static string JoinWithAnd(string[] names) => names.Length == 1 ? names[0] : $"{string.Join(", ", names[..^1])} and {names[^1]}";
 
     private static string Text(long number) => number.ToString("#,0", CultureInfo.InvariantCulture);
 }

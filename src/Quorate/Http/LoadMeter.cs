@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Quorate.Backups;
 using Quorate.Hosting;
 using Quorate.Runtime.Membership;
 
@@ -16,12 +17,11 @@ internal sealed class LoadMeter(MemberRunner runner)
     /// <summary>Gets the last measurement of the disk. Any thread may read it.</summary>
     public DiskUsage Usage { get; private set; } = DiskUsage.Unknown;
 
-    /// <param name="requests">The number of client requests since startup.</param>
-    public MeasuredLoad Measure(long requests, string http)
+    public MeasuredLoad Measure(MemberMetrics metrics, string http, BackupSchedule? backups)
     {
-        long now = Stopwatch.GetTimestamp();
+        long now = Stopwatch.GetTimestamp(), requests = metrics.Received;
         double seconds = _at == 0 ? 0 : Stopwatch.GetElapsedTime(_at, now).TotalSeconds;
-        long rate = seconds > 0 ? (long)Math.Round((requests - _requests) / seconds) : 0;
+        long rate = seconds > 0 ? (long)Math.Round(Math.Max(0, requests - _requests) / seconds) : 0;
         var worked = Environment.CpuUsage.TotalTime;
         double busy = seconds > 0 ? (worked - _cpuTime).TotalSeconds / seconds / Environment.ProcessorCount : 0;
         (_at, _requests, _cpuTime) = (now, requests, worked);
@@ -32,6 +32,8 @@ internal sealed class LoadMeter(MemberRunner runner)
         {
             BusyPercent = (int)Math.Clamp(Math.Round(busy * 100), 0, 100), CertificateDueMillis = due?.Until.ToUnixTimeMilliseconds() ?? 0,
             SlowSyncMicros = _slowDisk.Observe(runner.Disk.Syncs.Copy(), (long)runner.PendingSync.TotalMicroseconds),
+            MemoryBytes = metrics.Memory.Used, MemoryBudget = metrics.Memory.Limit, HasBackupFailed = backups?.Failure is not null,
+            BackupIntervalMillis = backups is null ? -1 : runner.Options.BackupIntervalMs, BackupMillis = backups?.NewestMillis ?? 0,
         };
     }
 

@@ -48,6 +48,7 @@ internal static class MemberHttp
 
     private static HttpRoute[] Common(IServed member, Func<string> metrics)
     {
+        var overview = new Overview.OverviewApi(member);
         RequestDelegate ready = context =>
             Probe(context, member.IsLive && member.IsReady, "serving", member.IsLive && member.IsServing ? "catching up" : "not serving");
         return
@@ -56,7 +57,8 @@ internal static class MemberHttp
             new("/health/live", context => Probe(context, member.IsLive, "live", "the event loop is stalled or stopped")),
             new("/health/ready", ready),
             new("/metrics", context => Reply.TextAsync(context, 200, metrics(), PrometheusText)),
-            new("/api/status", context => StatusAsync(context, member)),
+            new("/api/status", overview.StatusAsync),
+            new("/api/overview", overview.OverviewAsync),
         ];
     }
 

@@ -303,11 +303,8 @@ internal sealed class Replay
             case RecordAsk.CloseSession: Hosted(numbers[0]).Close(); break;
             case RecordAsk.Load:
                 int busy = (int)numbers.ElementAtOrDefault(3); // older records do not have it
-                _member.Measured(new MeasuredLoad(numbers[0], numbers[1], numbers[2], text)
-                {
-                    BusyPercent = busy, SlowSyncMicros = numbers.ElementAtOrDefault(4),
-                    CertificateDueMillis = numbers.ElementAtOrDefault(5),
-                });
+                _member.Measured(new MeasuredLoad(numbers[0], numbers[1], numbers[2], text) { BusyPercent = busy }
+                    .WithOptionalNumbers([.. numbers.Skip(4)]));
                 break;
             default: throw new ReplayDifference($"the flight record contains a request of unknown kind {(byte)ask}");
         }
