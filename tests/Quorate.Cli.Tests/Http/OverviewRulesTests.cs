@@ -87,6 +87,11 @@ public class OverviewRulesTests
         Assert.Null(BackupReport.Of(older with { BackupIntervalMillis = 1, BackupMillis = long.MaxValue }).Newest);
     }
 
+    [Theory, InlineData("a:1/quorate", "http://a:1/quorate/"), InlineData("https://a:1", "https://a:1/"), InlineData("", null)]
+    [InlineData("127.0.0.1:1/<img src=x>", null), InlineData("javascript:alert(1)", null)]
+    public void Only_a_valid_address_becomes_a_link(string http, string? link) =>
+        Assert.Equal(link, MemberDetails.Of(s_healthy, View(2) with { Http = http }, null, default).Console);
+
     [Fact]
     public void Changes_of_the_status_become_events()
     {

@@ -7,4 +7,5 @@ namespace Quorate.Http.Overview;
 internal sealed record Advice(string Kind, string Level, string Title, string Manual, IReadOnlyList<AdviceStep> Steps);
 
 /// <param name="Command">A shell command, with placeholders in capitals. It never contains text that another member has sent.</param>
-internal sealed record AdviceStep(string Text, string? Command = null);
+/// <param name="IsLastResort">Whether the step applies only after a permanent loss. The console collapses such a step.</param>
+internal sealed record AdviceStep(string Text, string? Command = null, bool IsLastResort = false);

@@ -46,7 +46,7 @@ internal static class ClusterAdvice
     ]);
 
     private static Advice NoQuorum(MemberStatus s, MemberView[] missing) => new("no-quorum", Error,
-        $"No quorum: this member reaches {s.Members.Count(static m => m.Voter && m.Linked)} of {s.Members.Count(static m => m.Voter)} voters",
+        $"No quorum: this member reaches {s.Members.Count(m => m.Voter && m.Linked)} of {s.Members.Count(m => m.Voter)} voters",
         LostMachines,
     [
         .. Reconnect(missing),
@@ -60,10 +60,10 @@ internal static class ClusterAdvice
         { Protocol: "pbft" or "caspaxos" } =>
             new($"Do not empty any data directory. A {s.Protocol} cluster cannot be recovered from the data of one member."),
         { Storage: "memory" } => new("The data is only in memory. If most members have lost it, stop all members and start them again. "
-            + "The cluster then starts empty."),
+            + "The cluster then starts empty.", IsLastResort: true),
         _ => new("Only if the data of most members is permanently lost: copy the remaining data directories, stop the member with the "
             + "highest log index, and create a new cluster from its data. This can lose acknowledged writes. Never start the lost members "
-            + "with their old data afterward.", "quorate recover --data DIR"),
+            + "with their old data afterward.", "quorate recover --data DIR", IsLastResort: true),
     };
 
     private static Advice Missing(MemberStatus s, MemberView m)
@@ -72,8 +72,9 @@ internal static class ClusterAdvice
         if ((s.ClusterMayFail ?? s.MayFail) <= 0) steps.Add(new("Do not stop or restart another member until it is back."));
         if (s.Serving && !IsRingAlone(s))
         {
-            steps.Add(s.Protocol == "pbft" ? Replace(m.Id) : new("If its disk is lost, start it with an empty data directory and the same "
-                + "settings. Remove it only if it will never return.", Command(s, $"members remove {m.Id}")));
+            var lost = s.Protocol == "pbft" ? Replace(m.Id) : new("If its disk is lost, start it with an empty data directory and the same "
+                + "settings. Remove it only if it will never return.", Command(s, $"members remove {m.Id}"));
+            steps.Add(lost with { IsLastResort = true });
         }
         return new Advice("missing", Warning, $"Member {m.Id} is missing", Problems, steps);
     }
@@ -82,12 +83,12 @@ internal static class ClusterAdvice
         + $"for member {id} at more than a third of the members.", "quorate members approve --http HOST:PORT LINE");
 
     private static IEnumerable<AdviceStep> Reconnect(MemberView[] missing) => missing.GroupBy(static m => RemedyFor(m.Why)).Select(
-        static same => new AdviceStep($"{Capitalize(JoinWithAnd([.. same.Select(static m => $"member {m.Id} at {m.Address}")]))}: {same.Key}"));
+        same => new AdviceStep($"{Capitalize(JoinWithAnd([.. same.Select(m => $"member {m.Id} at {m.Address}")]))}: {same.Key}"));
 
     private static string RemedyFor(string reason)
     {
         bool Has(string words) => reason.Contains(words, StringComparison.OrdinalIgnoreCase);
-        if (Has("connection refused")) return "the process is not running. Start it with its usual command and its data directory.";
+        if (Has("connection refused")) return "the process is not running. Start it with its usual command and data.";
         if (Has("does not answer"))
             return "the port is open, but the process is paused or stalled. Resume it (kill -CONT PID), check for swapping, or restart it.";
         if (Has("no answer") || Has("no route"))

@@ -25,12 +25,12 @@ internal static class GroupAdvice
         if (Any("cannot elect a leader"))
         {
             yield return new("Do not empty another data directory. Stop the member that has the last copy, and recover the group on its "
-                + "machine. This can lose acknowledged writes.", "quorate recover --data DIR --group NAME");
+                + "machine. This can lose acknowledged writes.", "quorate recover --data DIR --group NAME", IsLastResort: true);
         }
         if (groups.Any(static g => g.Protocol == Wire.GroupRow.PrimaryBackup && Has(g, "no leader")))
         {
             yield return new("Only if the last replica with all data is permanently lost, promote another one. This can lose "
-                + "acknowledged writes.", "quorate groups promote NAME --partition N --member ID");
+                + "acknowledged writes.", "quorate groups promote NAME --partition N --member ID", IsLastResort: true);
         }
     }
 }

@@ -22,7 +22,7 @@ internal sealed partial class OverviewJson : JsonSerializerContext;
 /// <summary>Serves what consoles poll from the <see cref="MemberHistory"/>, without work for the event loop.</summary>
 internal sealed class OverviewApi(IServed member)
 {
-    /// <summary>An idle member may take a snapshot only every two seconds. An older snapshot means that the event loop is stalled.</summary>
+    /// <summary>An idle member may take a snapshot only every two seconds. An older one means that the event loop is stalled.</summary>
     private const long MaxAgeMicros = 3_000_000;
 
     private readonly MemberHistory _history = MemberRunner.Of(member).History;

@@ -39,7 +39,7 @@ internal static class ResourceAdvice
                 new("Start the members that are down. A member with an intact log is elected and repairs this one."),
                 new("Only if every member that could have the entries is permanently lost, accept the loss of the entries that the log "
                     + "names. This can lose acknowledged writes, because all later entries are discarded too.",
-                    ClusterAdvice.Command(s, "members accept-loss --indexes INDEXES")),
+                    ClusterAdvice.Command(s, "members accept-loss --indexes INDEXES"), IsLastResort: true),
             ];
         yield return new Advice("damaged", s.Serving ? Warning : Error, "This member's log has damaged entries",
             "troubleshooting.md#damaged-entries", steps);

@@ -25,6 +25,23 @@ export interface Status {
   leader: number;
   protocol: string;
   version: string;
+  role: string;
+  term: number;
+  cluster: string;
+  storage: string;
+  zooKeeper: string;
+  uptimeSeconds: number;
+  sessions: number;
+  nodes: number;
+  dataBytes: number;
+  defaultGroupBytes: number | null;
+  lowSpace: boolean;
+  votersNeeded: number | null;
+  mayFail: number | null;
+  withoutVote: number[];
+  safeToStop: boolean | null;
+  whyNotSafeToStop: string;
+  certificateExpiry: string | null;
   members: Member[];
   groups: Group[];
 }
@@ -35,10 +52,28 @@ export interface Member {
   http: string;
   linked: boolean;
   voter: boolean;
+  why: string;
+  since: string;
+  labels: string;
+  applied: number | null;
+  behind: number | null;
+  lags: boolean | null;
+  lowSpace: boolean;
+  freeBytes: number | null;
+  diskBytes: number | null;
+  requestsPerSecond: number | null;
+  connections: number | null;
 }
 
 export interface Group {
   name: string;
   protocol: string;
   partitions: number;
+  condition: 'making' | 'serving' | 'degraded' | 'unavailable' | 'deleting';
+  trouble: string;
+  held: number;
+  led: number;
+  silent: number;
+  moving: number;
+  dataBytes: number | null;
 }

@@ -1,0 +1,73 @@
+import { h } from 'preact';
+import { useState } from 'preact/hooks';
+import { clock } from '../../lib/format.js';
+import { Card } from '../../ui/layout.js';
+
+/** @import { Sample } from './types.js' */
+/** @typedef {{name: string, field: keyof Sample}} Series */
+
+/** Samples that are further apart, in milliseconds, are not joined: the member was down or stalled. */
+const maxStep = 3500;
+
+/**
+ * Splits a series into runs of consecutive points.
+ * @param {Sample[]} samples
+ * @param {keyof Sample} field
+ */
+function runsOf(samples, field) {
+  /** @type {{time: number, value: number}[][]} */
+  const runs = [];
+  let previous = -Infinity;
+  for (const { time, [field]: value } of samples) {
+    if (value == null) continue;
+    if (time - previous > maxStep || time < previous) runs.push([]);
+    runs.at(-1)?.push({ time, value });
+    previous = time;
+  }
+  return runs;
+}
+
+/**
+ * Rounds the top of an axis up to a number whose half is also round.
+ * @param {number} peak
+ */
+function topOf(peak) {
+  const power = 10 ** Math.floor(Math.log10(Math.max(peak, 1)));
+  return power * ([1, 2, 3, 4, 6, 8].find(step => step * power >= peak) ?? 10);
+}
+
+/**
+ * Draws series over time. The legend shows the latest values, or those under the pointer.
+ * @param {{title: string, samples: Sample[], series: Series[], end: number, minutes: number, format: (value: number) => string,
+ *   empty: string}} props
+ */
+export function Chart({ title, samples, series, end, minutes, format, empty }) {
+  const [pointer, setPointer] = useState(/** @type {number | null} */ (null));
+  const span = minutes * 60_000, start = end - span, at = start + (pointer ?? 1) * span;
+  const shown = samples.filter(({ time }) => time >= start && time <= end);
+  const lines = series.map(({ name, field }) => {
+    const runs = runsOf(shown, field), points = runs.flat(), point = points.findLast(({ time }) => time <= at && at - time <= maxStep);
+    return { name, runs, peak: Math.max(0, ...points.map(({ value }) => value)), current: point && format(point.value) };
+  });
+  const top = topOf(Math.max(...lines.map(line => line.peak))), hasData = lines.some(line => line.runs.length > 0);
+  const x = (/** @type {number} */ time) => ((time - start) / span * 100).toFixed(2);
+  const text = hasData ? lines.map(({ name, current, peak }) => `${name}: ${current ?? 'no value'}, peak ${format(peak)}.`) : [empty];
+  const legend = lines.map(({ name, current }, index) =>
+    h('span', { class: `overview-legend overview-series-${index}` }, name, ' ', h('strong', null, current ?? '–')));
+  /** @param {PointerEvent} event */
+  const onPointerMove = event => setPointer(event.offsetX / /** @type {Element} */ (event.currentTarget).clientWidth);
+  return h(Card, { title, actions: legend },
+    h('div', { class: 'overview-chart', role: 'img', 'aria-label': `${title}, last ${minutes} min. ${text.join(' ')}` },
+      h('div', { class: 'overview-y' }, [top, top / 2, 0].map(value => h('span', null, format(value)))),
+      h('div', { class: 'overview-plot', onPointerMove, onPointerLeave: () => setPointer(null) },
+        h('svg', { viewBox: '0 0 100 100', preserveAspectRatio: 'none', 'aria-hidden': true },
+          h('path', { class: 'overview-grid', d: 'M0 0H100M0 50H100M0 100H100' }),
+          lines.map(({ runs }, index) => h('g', { class: `overview-series-${index}` }, runs.map(run => {
+            const d = `M${run.map(({ time, value }) => `${x(time)} ${(100 - value / top * 100).toFixed(1)}`).join('L')}h0.01`;
+            return [h('path', { class: 'overview-area', d: `${d}V100H${x(run[0].time)}` }), h('path', { class: 'overview-line', d })];
+          }))),
+          pointer != null && h('path', { class: 'overview-cursor', d: `M${x(at)} 0V100` })),
+        !hasData && h('p', null, empty)),
+      h('div', { class: 'overview-x' }, pointer != null ? h('strong', null, clock(at))
+        : [clock(start).slice(0, 8), clock(end - span / 2).slice(0, 8), clock(end)].map(label => h('span', null, label)))));
+}
