@@ -32,7 +32,7 @@ public sealed class GroupFailureTests : IDisposable
         int leader = await LeaderAsync();
         _cluster.Kill(leader);
         await Expect(tab.Row("Leader").GetByRole(AriaRole.Cell).Nth(leader - 1)).ToContainTextAsync("Missing");
-        await Expect(tab.Main).ToContainTextAsync($"Start member {leader},");
+        await Expect(tab.Main).ToContainTextAsync($"Start member {leader}.");
         await WaitForAsync("raft", static g => g.Group is { Condition: "serving", Level: "warning" });
         await WaitForAsync("hints", g => CellOf(g, leader).Role == "missing");
         await LoseQuorumAsync(tab);
@@ -69,6 +69,7 @@ public sealed class GroupFailureTests : IDisposable
         await tab.Main.GetByRole(AriaRole.Link, new() { Name = "Groups" }).ClickAsync();
         await Expect(tab.Row("default")).ToContainTextAsync("Unavailable");
         await Expect(tab.Row("hints")).ToContainTextAsync("Serving");
+        await Expect(tab.Main).ToContainTextAsync("Repair the default group first");
         await tab.CheckAppearanceAsync("groups-outage");
     }
 

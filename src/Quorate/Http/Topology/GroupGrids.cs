@@ -16,7 +16,9 @@ internal sealed class GroupGrids(Member member)
         var status = new GroupStatus
         {
             Name = GroupRow.DefaultName, Protocol = options.Protocol, State = member.Formed ? "serving" : "making", Partitions = 1,
-            Unavailable = member.Serving ? 0 : 1, Trouble = member.Formed ? "" : "the cluster has not formed yet",
+            Unavailable = member.Serving ? 0 : 1,
+            Trouble = member.Serving ? "" : !member.Formed ? "the cluster has not formed yet"
+                : "this member does not serve the group, and cannot determine whether other members do",
         };
         int replicas = member.Formed ? member.Sessions.Configuration.Members.Length : member.Options.Members.Count;
         var summary = new GroupSummary(status.Name, status.Protocol, options.Storage, 1, replicas, bytes, status.Condition, status.Trouble);
@@ -49,7 +51,7 @@ internal sealed class GroupGrids(Member member)
         {
             Unavailable = unavailable, Problems = partitions.Count(static p => p.NeedsAttention),
             Level = unavailable > 0 ? ClusterSummary.Error : isImpaired ? ClusterSummary.Warning : ClusterSummary.Ok,
-            Advice = [.. GroupAdvice.Of(group, partitions)],
+            Advice = [.. GroupAdvice.Of(group, partitions, member.Serving)],
         };
         return new GroupGrid(member.Options.Self.Value, member.Serving, group, TotalsOf(partitions, drained), partitions);
     }

@@ -13,13 +13,13 @@ const states = {
 };
 
 /** Beyond this number of members, a cell has space only for the symbol of its role. */
-const maxLabeledMembers = 7;
+const maxLabeledMembers = 6;
 
 /** @param {{grid: Grid}} props */
 export const PartitionGrid = ({ grid }) => h('div', {
   class: grid.members.length > maxLabeledMembers ? 'partition-grid dense' : 'partition-grid',
   role: 'region', 'aria-label': 'Partitions by member', tabIndex: 0,
-}, h('table', null,
+}, h('table', { style: { '--members': grid.members.length } },
   h('thead', null, h('tr', null,
     h('th', { scope: 'col' }, 'Partition'),
     grid.members.map(member => memberHeading(grid, member)),

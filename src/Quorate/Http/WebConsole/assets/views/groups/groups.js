@@ -21,10 +21,10 @@ function GroupList({ from }) {
     h(PageHeader, { title: 'Groups', description: 'Select a group to see which members lead and hold its partitions.' }),
     loaded(poll, ({ groups }) => h(Fragment, null,
       h(Card, { title: 'All groups' }, groupTable(groups)),
-      groups.map(group => h(Trouble, { key: group.name, group })),
       !from && groups.length === 1 && h(Empty, { title: 'All data is in the default group' },
         'To spread data over several leaders, run ', h('code', null, 'quorate groups create NAME'), '.'))),
-    h(Pager, { next: poll.data?.next }));
+    h(Pager, { next: poll.data?.next }),
+    poll.data?.groups.map(group => h(Trouble, { key: group.name, group })));
 }
 
 /** @param {import('./types.js').Group[]} rows */
