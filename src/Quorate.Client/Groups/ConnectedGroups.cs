@@ -4,7 +4,7 @@ using Quorate.Wire;
 namespace Quorate.Client;
 
 /// <summary>Manages the catalog of groups, which is a primitive in the root partition (partitions.md §2).</summary>
-internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
+internal sealed class ConnectedGroups(ConnectedClient client, ReadConsistency? reads = null) : QuorateGroups
 {
     /// <summary>The polling interval for a group that is being created or deleted.</summary>
     private static readonly TimeSpan s_pause = TimeSpan.FromMilliseconds(ClientLimits.RouteRetryMicros / 1000.0);
@@ -192,7 +192,7 @@ internal sealed class ConnectedGroups(ConnectedClient client) : QuorateGroups
 
     private async Task<IReadOnlyList<GroupRow>> ReadAsync(GroupOperation operation, string name, CancellationToken cancellationToken)
     {
-        var call = _rows.Client.Calls.Begin(_rows);
+        var call = _rows.Client.Calls.Begin(_rows.WithReads(reads ?? _rows.Reads));
         call.Arguments.Text(name);
         await RunAsync(call, operation, "read", cancellationToken).ConfigureAwait(false);
         var groups = Decode(call.Bytes.Written) ?? throw _rows.Unreadable();

@@ -7,7 +7,9 @@ namespace Quorate.Client;
 /// <summary>Implements <see cref="QuorateSessions"/> by finding the partitions that a call concerns.</summary>
 internal sealed class ConnectedSessions(ConnectedClient client) : QuorateSessions
 {
-    private PartitionSessions Root => new(client.DefaultGroup.PartitionOf(GroupRow.DefaultName), GroupRow.DefaultName, 0);
+    public ReadConsistency Reads { get; init; } = ReadConsistency.Linearizable;
+
+    private PartitionSessions Root => new(client.DefaultGroup.PartitionOf(GroupRow.DefaultName), GroupRow.DefaultName, 0) { Reads = Reads };
 
     public override IAsyncEnumerable<QuorateSessionInfo> ListAsync(string? group = null, CancellationToken cancellationToken = default) =>
         ListAfterAsync(null, group, cancellationToken);
@@ -86,9 +88,7 @@ internal sealed class ConnectedSessions(ConnectedClient client) : QuorateSession
         HolderFilter filter, string? group, string? sessionId, CancellationToken cancellationToken)
     {
         if (!KindNames.HasHolders(filter.Kind)) throw new ArgumentException($"{filter.Kind} is not a kind of lock.");
-        _ = client.DefaultGroup.PartitionOf(filter.Name); // validates the name
-        var all = await PartitionsAsync(group ?? GroupRow.DefaultName, cancellationToken).ConfigureAwait(false);
-        var partition = all[GroupRow.PartitionOf(GroupRow.SlotOf(Encoding.UTF8.GetBytes(filter.Name)), all.Count)];
+        var partition = await PartitionOfAsync(filter.Name, group, cancellationToken).ConfigureAwait(false);
         if (sessionId is null) return (partition, filter);
         var session = Parse(sessionId);
         return session.Number != 0 && (session.Partition ?? partition.Number) == partition.Number
@@ -96,20 +96,29 @@ internal sealed class ConnectedSessions(ConnectedClient client) : QuorateSession
             : throw new ArgumentException($"The session {sessionId} is not in the partition of \"{filter.Name}\". Check the group.");
     }
 
-    private async Task<PartitionSessions?> PartitionOfAsync(SessionId id, CancellationToken cancellationToken) => id.Partition == 0 ? Root
+    /// <summary>Gets the partition of the lock or queue with this name.</summary>
+    public async Task<PartitionSessions> PartitionOfAsync(string name, string? group, CancellationToken cancellationToken)
+    {
+        _ = client.DefaultGroup.PartitionOf(name); // validates the name
+        var all = await PartitionsAsync(group ?? GroupRow.DefaultName, cancellationToken).ConfigureAwait(false);
+        return all[GroupRow.PartitionOf(GroupRow.SlotOf(Encoding.UTF8.GetBytes(name)), all.Count)];
+    }
+
+    public async Task<PartitionSessions?> PartitionOfAsync(SessionId id, CancellationToken cancellationToken) => id.Partition == 0 ? Root
         : (await PartitionsAsync(null, cancellationToken).ConfigureAwait(false)).Find(partition => partition.Number == id.Partition);
 
     /// <summary>Gets the partitions of one group in the order of their slots, or those of all groups.</summary>
-    private async Task<List<PartitionSessions>> PartitionsAsync(string? group, CancellationToken cancellationToken)
+    public async Task<List<PartitionSessions>> PartitionsAsync(string? group, CancellationToken cancellationToken)
     {
         if (group is not null && client.GetGroup(group) == client) return [Root];
         List<PartitionSessions> all = group is null ? [Root] : [];
-        foreach (var row in await new ConnectedGroups(client).ReadAsync(group?.Trim() ?? "", cancellationToken).ConfigureAwait(false))
+        var catalog = new ConnectedGroups(client, Reads);
+        foreach (var row in await catalog.ReadAsync(group?.Trim() ?? "", cancellationToken).ConfigureAwait(false))
         {
             if (row.State != GroupState.Listed || row.Protocol == GroupRow.Gossip || client.GetGroup(row.Name) is not ConnectedGroup known)
                 continue;
-            all.AddRange(row.Partitions.Select((partition, index) =>
-                new PartitionSessions(known.PartitionAt(GroupRow.FirstSlotOf(index, row.Partitions.Count)), row.Name, partition.Number)));
+            all.AddRange(row.Partitions.Select((partition, index) => new PartitionSessions(
+                known.PartitionAt(GroupRow.FirstSlotOf(index, row.Partitions.Count)), row.Name, partition.Number) { Reads = Reads }));
         }
         return all.Count > 0 ? all
             : throw new NoGroupException($"The group \"{group}\" does not exist or has no partitions. See \"quorate groups\".");

@@ -22,6 +22,12 @@ internal sealed class PartitionSessions(PartitionClient client, string group, in
     private delegate T Decoder<out T>(ref ByteReader r);
 
     public int Number => number;
+    public string Group => group;
+    public PartitionClient Client => client;
+    public ReadConsistency Reads { get; init; } = ReadConsistency.Linearizable;
+
+    /// <summary>Gets the time from the revocation of a session to the release of what it holds (sessions.md §9).</summary>
+    public static TimeSpan ReleaseDelayOf(TimeSpan timeout) => timeout + TimeSpan.FromMicroseconds(2.0 * Limits.ServeWithoutLeaderMicros);
 
     public string IdOf(long session) => new SessionId(session, number).ToString();
 
@@ -95,7 +101,7 @@ internal sealed class PartitionSessions(PartitionClient client, string group, in
     private async Task<T> CallAsync<T>(SessionOperation operation, string name, Action<ByteWriter> arguments, Decoder<T> decode, T missing,
         CancellationToken cancellationToken)
     {
-        var rows = new DataRows(client, PrimitiveKind.Sessions, name).WithReads(ReadConsistency.Linearizable);
+        var rows = new DataRows(client, PrimitiveKind.Sessions, name).WithReads(Reads);
         var call = client.Calls.Begin(rows);
         arguments(call.Arguments);
         string verb = operation.ToString().ToLowerInvariant();
@@ -113,7 +119,7 @@ internal sealed class PartitionSessions(PartitionClient client, string group, in
         public override string? SessionId => session == 0 ? null : partition.IdOf(session);
 
         public override TimeSpan ReleaseDelay =>
-            TimeSpan.FromMilliseconds(millis + (session == 0 ? 0 : 2 * Limits.ServeWithoutLeaderMicros / Instant.MicrosPerMilli));
+            session == 0 ? TimeSpan.FromMilliseconds(millis) : ReleaseDelayOf(TimeSpan.FromMilliseconds(millis));
 
         public override async Task WaitAsync(CancellationToken cancellationToken = default)
         {

@@ -15,6 +15,8 @@ internal sealed class PrimitiveListing(RowTable table, RowStore? store)
     private static readonly PrimitiveKind[] s_kinds = [.. Enum.GetValues<PrimitiveKind>().Where(static kind =>
         kind is (>= PrimitiveKind.Lock and <= PrimitiveKind.Log) or PrimitiveKind.Own or PrimitiveKind.CounterMap or PrimitiveKind.List)];
 
+    public static IReadOnlyList<PrimitiveKind> Kinds => s_kinds;
+
     public PrimitiveSizes Sizes => table.Sizes!;
 
     public static PrimitiveListing Of(RowStore store) => new(store.RowsOf(PrimitiveKind.Inventory, default).Applied, store);
@@ -51,7 +53,7 @@ internal sealed class PrimitiveListing(RowTable table, RowStore? store)
     /// <summary>
     /// Finds one row of each selected primitive. It seeks to the readable names, so other names take no time and appear in no position.
     /// </summary>
-    private IEnumerable<int> FirstRows(InventoryQuery query, IReadOnlyList<byte[]> readable)
+    public IEnumerable<int> FirstRows(InventoryQuery query, IReadOnlyList<byte[]> readable)
     {
         byte[][] prefixes = readable.Any(prefix => query.Prefix.AsSpan().StartsWith(prefix)) ? [query.Prefix]
             : [.. readable.Where(prefix => prefix.AsSpan().StartsWith(query.Prefix))];

@@ -25,6 +25,9 @@ internal sealed class PrimitiveSizes(RowTable table)
     /// <summary>Gets the number of requests that wait for a lock, a reader-writer lock or a semaphore.</summary>
     public long LockWaiters { get; private set; }
 
+    /// <summary>Gets the key prefixes of the primitives that <see cref="LockWaiters"/> wait for. It is null until there is one.</summary>
+    public RowTable? Contended { get; private set; }
+
     /// <summary>Gets the number of primitives that have a record.</summary>
     public int Records => _large?.Count ?? 0;
 
@@ -57,9 +60,11 @@ internal sealed class PrimitiveSizes(RowTable table)
     }
 
     /// <summary>Runs one step of releasing the memory of removed records. Returns false if there was nothing to do.</summary>
-    public bool Compact() => _large is { } large && (large.Compact() || large.Shrink());
+    public bool Compact() => Compact(_large) || Compact(Contended);
 
-    public void Clear() => (_large, LocksHeld, LockWaiters) = (null, 0, 0);
+    public void Clear() => (_large, Contended, LocksHeld, LockWaiters) = (null, null, 0, 0);
+
+    private static bool Compact(RowTable? records) => records is not null && (records.Compact() || records.Shrink());
 
     private void OnChange(ReadOnlySpan<byte> key, int rows, ReadOnlySpan<byte> before, ReadOnlySpan<byte> after)
     {
@@ -68,6 +73,8 @@ internal sealed class PrimitiveSizes(RowTable table)
             var (old, head) = (WaitQueueHead.Read(before), WaitQueueHead.Read(after));
             LocksHeld += Math.Sign(head.Holders) - Math.Sign(old.Holders);
             LockWaiters += head.Waiting - old.Waiting;
+            if (old.Waiting == 0 && head.Waiting != 0) (Contended ??= new RowTable(findsEnds: false)).Add(key, default, 0);
+            else if (old.Waiting != 0 && head.Waiting == 0) Contended!.Remove(Contended.Find(key));
         }
         int bytes = rows * key.Length + after.Length - before.Length;
         if (bytes == 0 || Records == 0 || RecordOf(RowKeys.ScopeOf(key)) is not (not 0 and var record)) return;

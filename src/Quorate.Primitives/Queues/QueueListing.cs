@@ -6,7 +6,7 @@ namespace Quorate.Primitives.Queues;
 internal static class QueueListing
 {
     private const int MaxItems = 1_000;
-    private const long None = long.MaxValue;
+    public const long None = long.MaxValue;
 
     public static AnswerCode ReadPage(QueuePart part, long from, Rows rows, ByteWriter answer)
     {
@@ -25,7 +25,7 @@ internal static class QueueListing
         return AnswerCode.Done;
     }
 
-    private static long FindFrom(QueuePart part, long id, Rows rows) =>
+    public static long FindFrom(QueuePart part, long id, Rows rows) =>
         Math.Min(FindFrom(QueueRow.Ready, part, id, rows), FindFrom(QueueRow.State, part, id, rows));
 
     private static long FindFrom(QueueRow kind, QueuePart part, long id, Rows rows)
@@ -35,7 +35,7 @@ internal static class QueueListing
         return rows.TryGetFrom(key, out var row) && row.Key.StartsWith(key[..QueueKeys.HeadBytes]) ? QueueKeys.NumberOf(row.Key) : None;
     }
 
-    private static ListedItem Describe(QueuePart part, long id, Rows rows)
+    public static ListedItem Describe(QueuePart part, long id, Rows rows)
     {
         Span<byte> key = stackalloc byte[QueueKeys.ValueBytes], taker = stackalloc byte[QueueKeys.TakerBytes];
         QueueItems.TryGetState(part, id, rows, out var state);

@@ -18,8 +18,19 @@ internal sealed class SessionInspector(SessionContext context, SessionClients cl
     public IStateMachine Machine => context.Machine;
 
     /// <summary>Gets the sessions with the lowest unsigned ids from the specified one on, in order.</summary>
-    public Session[] List(long from, int max) =>
-        [.. context.Table.Sessions.Where(s => (ulong)s.Id >= (ulong)from).OrderBy(static s => (ulong)s.Id).Take(max)];
+    public Session[] List(long from, int max)
+    {
+        var lowest = new PriorityQueue<Session, ulong>();
+        foreach (var session in context.Table.Sessions)
+        {
+            if ((ulong)session.Id < (ulong)from) continue;
+            if (lowest.Count < max) lowest.Enqueue(session, ~(ulong)session.Id);
+            else lowest.EnqueueDequeue(session, ~(ulong)session.Id);
+        }
+        return [.. lowest.UnorderedItems.Select(static item => item.Element).OrderBy(static s => (ulong)s.Id)];
+    }
+
+    public Session? Find(long id) => context.Table.Find(id);
 
     /// <summary>Describes the clients at a member, as in <see cref="SessionOperation.Clients"/>, now or in a later turn.</summary>
     public void Describe(ReplicaId member, ReadOnlySpan<byte> sessions, Action<byte[]> completed)

@@ -109,6 +109,9 @@ internal sealed class ClientAccess(AccessGate gate, IGatedClient client, Connect
     public IReadOnlyList<byte[]> ReadablePrefixes =>
         (gate.Users is null ? User.Unrestricted : _user ?? User.Unknown).Rights.ReadablePrefixes;
 
+    /// <inheritdoc cref="UserRights.LockPrefixes"/>
+    public IReadOnlyList<byte[]> LockPrefixes => (gate.Users is null ? User.Unrestricted : _user ?? User.Unknown).Rights.LockPrefixes;
+
     public bool MayRead(ReadOnlySpan<byte> name) => gate.Users is null || _user?.Rights.Allows(Right.Read, name) == true;
 
     /// <summary>Records an accepted write. Its line is written by the matching <see cref="AuditOutcome"/>, in the same order.</summary>

@@ -29,7 +29,9 @@ internal sealed class UserRights
         WritesSomething = Array.Exists(_granted, static g => Has(g.Right, Right.Write));
         UsesSomeData = Array.Exists(_granted, static g => Has(g.Right, Right.Read | Right.Write));
         WritesUnreadNames = Array.Exists(_granted, g => Has(g.Right, Right.Write) && !Allows(Right.Read, g.Prefix));
-        ReadablePrefixes = [.. _granted.Where(static g => Has(g.Right, Right.Read)).Select(static g => g.Prefix)
+        (ReadablePrefixes, LockPrefixes) = (PrefixesWith(Right.Read), PrefixesWith(Right.Read | Right.Hold));
+
+        byte[][] PrefixesWith(Right anyOf) => [.. _granted.Where(g => Has(g.Right, anyOf)).Select(static g => g.Prefix)
             .Order(Comparer<byte[]>.Create(static (a, b) => a.AsSpan().SequenceCompareTo(b)))];
     }
 
@@ -41,6 +43,9 @@ internal sealed class UserRights
 
     /// <summary>Gets the prefixes of the names that the user may read, in ascending order.</summary>
     public IReadOnlyList<byte[]> ReadablePrefixes { get; }
+
+    /// <summary>Gets the prefixes of the names that the user may read or hold, in ascending order.</summary>
+    public IReadOnlyList<byte[]> LockPrefixes { get; }
 
     /// <summary>Whether the user may read or write any name at all.</summary>
     public bool UsesSomeData { get; }

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Quorate.Primitives.Inventory;
 using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Memory;
 using Quorate.Wire;
@@ -143,7 +142,7 @@ internal sealed class ConnectionReads(TypedConnection client)
         if (asked == MessageLimits.Kind) return client.Messages.Handle(id, ref query);
         int start = client.BeginFrame(MemberFrame.Reply, id, client.Sessions.LastZxid);
         int code = client.Out.Length;
-        if (asked == PrimitiveKind.Inventory) ListPrimitives(query);
+        if (asked == PrimitiveKind.Inventory) InventoryRequests.Answer(client, client.Access, query);
         else client.Frontend.Store.Query(r.Bytes(r.Remaining), client.Out, firstVersion);
         if (client.Out.Array[code] == (byte)AnswerCode.Unconfirmed)
         {
@@ -162,13 +161,6 @@ internal sealed class ConnectionReads(TypedConnection client)
         client.EndFrame(start);
         TurnParts.Complete(TimedOperation.TypedRead, since != 0 ? since : arrivedAt);
         return true;
-    }
-
-    private void ListPrimitives(ByteReader query)
-    {
-        query.Sized();
-        query.Byte(); // the gate admits only InventoryOperation.List
-        PrimitiveListing.Of(client.Frontend.Store).Answer(query.Bytes(query.Remaining), client.Access.ReadablePrefixes, client.Out);
     }
 
     public void SendLateWatches() => _watches?.SendLate();

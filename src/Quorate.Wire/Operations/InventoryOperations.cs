@@ -1,6 +1,6 @@
 namespace Quorate.Wire;
 
-/// <summary>Operations on the set of all primitives of a partition. Their name is <see cref="InventoryQuery.Name"/>.</summary>
+/// <summary>Listings of the primitives of a partition. Unless stated otherwise, their name is <see cref="InventoryQuery.Name"/>.</summary>
 internal enum InventoryOperation : byte
 {
     /// <summary>
@@ -9,6 +9,21 @@ internal enum InventoryOperation : byte
     /// position is a primitive's Byte kind, followed by its name. A page can be empty although another one follows.
     /// </summary>
     List = 1,
+
+    /// <summary>
+    /// Lists the locks, semaphores and elections that the user may read or hold, in the order of List. Like the following operations, it
+    /// takes a <see cref="CoordinationQuery"/>. Answer: Done, <see cref="CoordinationPage"/>.
+    /// </summary>
+    Locks = 16,
+
+    /// <summary>Describes the lock with the request's name, and lists its holders and then its waiters.</summary>
+    Lock = 17,
+
+    /// <summary>Lists the queues and work queues that the user may read.</summary>
+    Queues = 18,
+
+    /// <summary>Describes the queue with the request's name, and lists its items.</summary>
+    Queue = 19,
 }
 
 /// <summary>Selects a page of primitives.</summary>

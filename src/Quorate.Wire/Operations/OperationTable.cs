@@ -66,6 +66,7 @@ internal static class OperationTable
             Of(WorkItems, PrimitiveKind.WorkQueue);
             Of(Lists, PrimitiveKind.List);
             Of(() => Ask((byte)InventoryOperation.List, "list", Permission.None), PrimitiveKind.Inventory); // it omits unreadable names
+            Of(Coordination, PrimitiveKind.Inventory);
             Of(Exports, ExportEntry.Kinds);
             Of(Barriers, PrimitiveKind.Barrier);
             Of(Transactions, PrimitiveKind.Transaction);
@@ -110,6 +111,21 @@ internal static class OperationTable
             Http("/api/sessions", Permission.Administer, ServesData, HttpVerb.Get, HttpVerb.Head);
             Http("/api/sessions/{**key}", Permission.Administer, ServesData, HttpVerb.Get, HttpVerb.Head, HttpVerb.Delete);
             Http("/api/break/{**key}", Permission.Administer, ServesData, HttpVerb.Get, HttpVerb.Head, HttpVerb.Post);
+        }
+
+        /// <summary>The lists of locks and queues omit the names that the user may not see.</summary>
+        private void Coordination()
+        {
+            Ask((byte)InventoryOperation.Locks, "locks", Permission.None);
+            Ask((byte)InventoryOperation.Lock, "lock", Permission.ReadOrHold);
+            Ask((byte)InventoryOperation.Queues, "queues", Permission.None);
+            Ask((byte)InventoryOperation.Queue, "queue", Permission.Read);
+            Http("/api/coordination/locks", Permission.ReadOrHold, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http("/api/coordination/lock", Permission.ReadOrHold, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http("/api/coordination/queues", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http("/api/coordination/queue", Permission.Read, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http("/api/coordination/clients", Permission.Administer, ServesData, HttpVerb.Get, HttpVerb.Head);
+            Http("/api/coordination/client", Permission.Administer, ServesData, HttpVerb.Get, HttpVerb.Head);
         }
 
         private void Leases()

@@ -180,7 +180,7 @@ internal sealed class Partition : IApplySink
     public static void AssertSizes(RowTable table)
     {
         var scanned = new Dictionary<string, PrimitiveSize>();
-        long held = 0, waiters = 0;
+        long held = 0, waiters = 0, contended = 0;
         for (int row = 1; row < table.Limit; row++)
         {
             if (!table.IsInUse(row) || !RowKeys.TrySplit(table.Key(row), out var kind, out var name, out var key)) continue;
@@ -189,9 +189,13 @@ internal sealed class Partition : IApplySink
             scanned[scope] = new(size.Rows + 1, size.Bytes + table.Key(row).Length + table.Value(row).Length);
             var head = kind <= PrimitiveKind.Semaphore && key.IsEmpty ? WaitQueueHead.Read(table.Value(row)) : default;
             (held, waiters) = (held + (head.Holders > 0 ? 1 : 0), waiters + head.Waiting);
+            if (head.Waiting == 0) continue;
+            contended++;
+            Assert.NotEqual(0, table.Sizes!.Contended!.Find(table.Key(row)));
         }
         foreach (var (scope, size) in scanned) Assert.Equal(size, table.Sizes!.Of(Encoding.Latin1.GetBytes(scope)));
         Assert.Equal((held, waiters), (table.Sizes!.LocksHeld, table.Sizes.LockWaiters));
+        Assert.Equal(contended, table.Sizes.Contended?.Count ?? 0);
     }
 
     public byte[] Ask(PrimitiveKind kind, string name, byte operation, Action<ByteWriter>? arguments = null)

@@ -42,6 +42,7 @@ internal sealed class DataApi
             new("/api/groups", answers.Wrap(context => ListGroupsAsync(context, member))),
             .. new SessionApi(member, answers).Routes,
             .. new ZnodeApi(served, uploads).Routes,
+            .. new Coordination.CoordinationApi(member, answers).Routes,
             new(OpenApi.Path, OpenApi.HandleAsync),
         ];
     }

@@ -1,0 +1,102 @@
+using System.Net;
+using System.Text.Json.Nodes;
+using Microsoft.AspNetCore.Http;
+using Quorate.Client;
+using Quorate.Http.Coordination;
+using Quorate.Http.Data;
+using Quorate.Primitives.Inventory;
+using Quorate.Wire;
+
+namespace Quorate.Browser.Tests.Coordination;
+
+[Collection(nameof(CoordinationCluster))]
+public sealed class CoordinationApiTests(CoordinationCluster cluster)
+{
+    [Fact]
+    public async Task Pages_list_each_lock_waiter_and_session_of_all_groups_once_and_in_order()
+    {
+        await using var client = cluster.Connect("pager");
+        string[] names = [.. Enumerable.Range(10, 60).Select(i => $"paged-{i}")];
+        await Task.WhenAll(names.SelectMany(n => new[] { client.GetLock(n), client.GetGroup("shop").GetLock(n) }).Select(l => l.AcquireAsync()));
+        var locks = await cluster.ReadAllAsync("locks?search=PAGED-&limit=21", page => page["locks"]);
+        Assert.Equal(names.SelectMany(name => new[] { name, name }), locks.Select(one => (string)one["name"]!));
+
+        var sessions = await cluster.ReadAllAsync("clients?search=pager&limit=2", page => page["clients"]);
+        Assert.Equal(["default", "shop", "shop", "shop", "shop"], sessions.Select(one => (string)one["group"]!));
+        var held = await cluster.ReadAllAsync($"client?session={sessions[0]["id"]}&limit=7", page => page["session"]!["resources"]);
+        Assert.Equal(names, held.Select(one => (string)one["name"]!));
+
+        for (int i = 0; i < 7; i++) _ = client.GetSemaphore("slots", 2).AcquireAsync();
+        await cluster.WaitForWaitersAsync("kind=semaphore&name=slots", 5);
+        var requests = await cluster.ReadAllAsync("lock?kind=semaphore&name=slots&limit=3", page => page["requests"]);
+        Assert.Equal([null, null, 1, 2, 3, 4, 5], requests.Select(one => (int?)one["place"]));
+    }
+
+    [Fact]
+    public async Task The_work_of_a_read_does_not_depend_on_the_number_of_locks()
+    {
+        await using QuorateClient holder = cluster.Connect("many"), waiter = cluster.Connect("waiter");
+        await holder.Groups.CreateAsync("many", new() { Partitions = 1, Replicas = 1 });
+        var group = holder.GetGroup("many");
+        await Task.WhenAll(Enumerable.Range(0, CoordinationListing.MaxPrimitives).Select(i => group.GetLock($"a{i}").AcquireAsync()));
+        var request = new CoordinationRequest(new DefaultHttpContext(), (ConnectedClient)holder);
+        var partition = await request.Sessions.PartitionOfAsync("z", "many", default);
+        Task<CoordinationPage> ReadAsync(CoordinationQuery query) => request.ReadAsync(partition, InventoryOperation.Locks, "-", query, default);
+        var (search, contended) = (request.Query with { Search = "z" }, request.Query with { IsContended = true });
+        Assert.Empty((await ReadAsync(search)).Next);
+
+        var grant = await group.GetLock("z").AcquireAsync();
+        var next = waiter.GetGroup("many").GetLock("z").AcquireAsync();
+        await cluster.WaitForWaitersAsync("group=many&name=z", 1);
+        Assert.True(await ReadAsync(search) is { Locks: [], Next: not [], Examined: CoordinationListing.MaxPrimitives });
+        Assert.Single(await cluster.ReadAllAsync("locks?group=many&search=z", page => page["locks"]));
+        Assert.Equal(request.Query.Max, (await ReadAsync(request.Query)).Examined);
+        Assert.Equal(1, (await ReadAsync(contended)).Examined);
+
+        var found = Assert.Single((await ReadAsync(contended)).Locks);
+        long since = found.Oldest!.SinceMillis;
+        Assert.Single((await ReadAsync(contended with { GrantedBy = since })).Locks);
+        Assert.Empty((await ReadAsync(contended with { GrantedBy = since - 1 })).Locks);
+        bool IsStuckAfter(int millis) => (bool)JsonNode.Parse(EntryJson.Line(json =>
+            new CoordinationJson([], DateTimeOffset.FromUnixTimeMilliseconds(since + millis)).Write(json, partition, found)))!["stuck"]!;
+        Assert.Equal((false, true), (IsStuckAfter(CoordinationJson.StuckMillis - 1), IsStuckAfter(CoordinationJson.StuckMillis)));
+
+        await grant.DisposeAsync();
+        await next;
+        Assert.Equal(0, (await ReadAsync(contended)).Examined);
+        await holder.Groups.DeleteAsync("many");
+    }
+
+    [Fact]
+    public async Task A_search_is_bounded_and_a_failed_partition_does_not_hide_the_others()
+    {
+        var page = new MergedPage<string>(10, (partition, from, _, _) => Task.FromResult<PartialPage<string>>(partition.Number switch
+        {
+            0 => new([], [(byte)(from[0] + 1)], 1),
+            1 => new([([0], "before the gap"), ([200], "after the gap")], [], 2),
+            _ => throw new QuorateUnavailableException("no quorum"),
+        }));
+        await page.FillAsync([.. Enumerable.Range(0, 3).Select(number => new PartitionSessions(null!, "shop", number))], [0], default);
+        Assert.Equal(["before the gap"], page.Items);
+        Assert.InRange(Assert.Single(page.Next), 1, MergedPage<string>.MaxRefills + 1);
+        Assert.Equal("no quorum", Assert.Single(page.Unavailable).Reason);
+    }
+
+    [Fact]
+    public async Task Parameters_are_checked_at_their_limits()
+    {
+        (string, int)[] cases =
+        [
+            ("locks?limit=200", 200), ("locks?limit=201", 400), ("locks?limit=0", 400), ("locks?kind=map", 400), ("locks?show=x", 400),
+            ("locks?search=" + new string('a', 512), 200), ("locks?search=" + new string('a', 513), 400), ("locks?group=none", 404),
+            ("locks?from=x", 400), ("lock", 400), ("lock?name=a%00", 400), ("lock?name=a&from=ff", 200), ("queue?name=a&kind=lock", 400),
+            ("queue?name=a&kind=queue&from=ffffffffffffffff", 200), ("clients?from=00", 400), ("client?session=7", 400),
+            ("client?session=0x7@999", 200), ("client?session=0x7&from=00", 400),
+        ];
+        foreach (var (route, status) in cases)
+            Assert.Equal((route, status), (route, (int)await cluster.SendAsync(HttpMethod.Get, "coordination/" + route)));
+        Assert.Equal(HttpStatusCode.PreconditionFailed, await cluster.SendAsync(HttpMethod.Delete, "queues/a/dead?count=100000"));
+        Assert.Equal(HttpStatusCode.BadRequest, await cluster.SendAsync(HttpMethod.Delete, "queues/a/dead?count=100001"));
+        Assert.Equal(HttpStatusCode.NotFound, await cluster.SendAsync(HttpMethod.Get, "queues/a/items/1"));
+    }
+}
