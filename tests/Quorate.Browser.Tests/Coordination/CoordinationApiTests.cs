@@ -17,7 +17,8 @@ public sealed class CoordinationApiTests(CoordinationCluster cluster)
     {
         await using var client = cluster.Connect("pager");
         string[] names = [.. Enumerable.Range(10, 60).Select(i => $"paged-{i}")];
-        await Task.WhenAll(names.SelectMany(n => new[] { client.GetLock(n), client.GetGroup("shop").GetLock(n) }).Select(l => l.AcquireAsync()));
+        foreach (var group in new[] { client, client.GetGroup("shop") })
+            await Task.WhenAll(names.Select(name => group.GetLock(name).AcquireAsync()));
         var locks = await cluster.ReadAllAsync("locks?search=PAGED-&limit=21", page => page["locks"]);
         Assert.Equal(names.SelectMany(name => new[] { name, name }), locks.Select(one => (string)one["name"]!));
 
@@ -41,7 +42,8 @@ public sealed class CoordinationApiTests(CoordinationCluster cluster)
         await Task.WhenAll(Enumerable.Range(0, CoordinationListing.MaxPrimitives).Select(i => group.GetLock($"a{i}").AcquireAsync()));
         var request = new CoordinationRequest(new DefaultHttpContext(), (ConnectedClient)holder);
         var partition = await request.Sessions.PartitionOfAsync("z", "many", default);
-        Task<CoordinationPage> ReadAsync(CoordinationQuery query) => request.ReadAsync(partition, InventoryOperation.Locks, "-", query, default);
+        Task<CoordinationPage> ReadAsync(CoordinationQuery query) =>
+            request.ReadAsync(partition, InventoryOperation.Locks, "-", query, default);
         var (search, contended) = (request.Query with { Search = "z" }, request.Query with { IsContended = true });
         Assert.Empty((await ReadAsync(search)).Next);
 

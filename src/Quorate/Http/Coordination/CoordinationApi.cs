@@ -80,9 +80,10 @@ internal sealed class CoordinationApi(MemberClient member, DataRequestRunner run
         Func<CoordinationPage, IEnumerable<(PrimitiveKind Kind, string Name, T Record)>> select) =>
         request.MergeAsync<(PartitionSessions, T)>(async (partition, from, max, cancellation) =>
         {
-            var part = await request.ReadAsync(partition, operation, InventoryQuery.Name, query with { From = from, Max = max }, cancellation)
-                .ConfigureAwait(false);
-            return new([.. select(part).Select(one => (PositionOf(one.Kind, one.Name), (partition, one.Record)))], part.Next, part.Examined);
+            var range = query with { From = from, Max = max };
+            var part = await request.ReadAsync(partition, operation, InventoryQuery.Name, range, cancellation).ConfigureAwait(false);
+            var items = select(part).Select(one => (PositionOf(one.Kind, one.Name), (partition, one.Record)));
+            return new([.. items], part.Next, part.Examined);
         });
 
     private static byte[] PositionOf(PrimitiveKind kind, string name) => [(byte)kind, .. Encoding.UTF8.GetBytes(name)];

@@ -16,7 +16,8 @@ internal sealed class CoordinationJson(Dictionary<string, QuorateSessionInfo> cl
         WriteName(json, partition, one.Kind, one.Name);
         json.WriteNumber("holders", one.Holders);
         json.WriteNumber("waiters", one.Waiters);
-        json.WriteBoolean("stuck", one is { Kind: not PrimitiveKind.Election, Waiters: > 0, Oldest: { } held } && AgeOf(held) >= StuckMillis);
+        json.WriteBoolean("stuck",
+            one is { Kind: not PrimitiveKind.Election, Waiters: > 0, Oldest: { } held } && AgeOf(held) >= StuckMillis);
         if (one.Kind == PrimitiveKind.Semaphore) json.WriteNumber("permits", one.Capacity);
         if (one.Successor.Length > 0) json.WriteString("successor", one.Successor);
         if (one.Oldest is null) return;

@@ -58,7 +58,8 @@ internal sealed class CoordinationRequest(HttpContext context, ConnectedClient c
     /// <summary>Describes the clients of sessions in the pages that were read. Only an administrator's pages include any.</summary>
     public async Task<CoordinationJson> DescribeAsync(IEnumerable<(PartitionSessions Partition, long Session)> shown)
     {
-        var reads = shown.Distinct().GroupBy(static one => one.Partition, one => _sessions.GetValueOrDefault(one.Partition.IdOf(one.Session)))
+        var reads = shown.Distinct()
+            .GroupBy(static one => one.Partition, one => _sessions.GetValueOrDefault(one.Partition.IdOf(one.Session)))
             .Select(static records => records.Key.DescribeAsync([.. records.OfType<SessionRecord>()], CancellationToken.None));
         var clients = (await Task.WhenAll(reads).ConfigureAwait(false)).SelectMany(static described => described);
         return new(clients.ToDictionary(static session => session.Id), DateTimeOffset.UtcNow);
@@ -86,7 +87,8 @@ internal sealed class CoordinationRequest(HttpContext context, ConnectedClient c
     private static CoordinationQuery ParseQuery(HttpContext context)
     {
         string text = context.Request.Query["limit"].ToString(), search = context.Request.Query["search"].ToString();
-        int limit = text.Length == 0 ? DefaultLimit : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int n) ? n : 0;
+        int limit = text.Length == 0 ? DefaultLimit
+            : int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int n) ? n : 0;
         if (limit is < 1 or > CoordinationQuery.MaxPage)
             throw new FormatException($"limit: '{text}' is not allowed; it must be a number from 1 to {CoordinationQuery.MaxPage}");
         return search.Length <= PrimitiveRequest.MaxNameBytes ? new(default, JsonPage.BytesFrom(context), limit) { Search = search }

@@ -31,8 +31,8 @@ internal sealed class MergedPage<T>(int limit, Func<PartitionSessions, byte[], i
     public async Task FillAsync(IReadOnlyList<PartitionSessions> partitions, byte[] from, CancellationToken cancellationToken)
     {
         int share = Math.Min(limit, Math.Max(MinShare, 2 * limit / partitions.Count));
-        foreach (var first in await Task.WhenAll(partitions.Select(p => ReadAsync(p, from, share, cancellationToken))).ConfigureAwait(false))
-            Add(first);
+        var firstReads = partitions.Select(partition => ReadAsync(partition, from, share, cancellationToken));
+        foreach (var first in await Task.WhenAll(firstReads).ConfigureAwait(false)) Add(first);
         var time = Stopwatch.StartNew();
         for (int refills = 0; _unread.Count > 0; refills++)
         {

@@ -1,0 +1,39 @@
+import { Fragment, h } from 'preact';
+import { href } from '../../lib/route.js';
+import { Name } from '../../ui/layout.js';
+
+export const lockKinds = ['lock', 'reader-writer-lock', 'semaphore', 'election'];
+
+/** @param {string} kind */
+export const kindText = kind => kind === 'znode' ? 'ephemeral znode' : kind.replace(/-(?=[a-z]+$)/, ' ');
+
+/** @param {string} kind */
+export const kindTitle = kind => kindText(kind).replace(/^./, first => first.toUpperCase());
+
+/** @param {import('./types.js').Primitive} primitive */
+export const primitiveKey = ({ group, kind, name }) => JSON.stringify([group, kind, name]);
+
+/**
+ * Shows the name of a primitive or a znode, as a link if the console has a page for it.
+ * @param {import('./types.js').Primitive} primitive
+ */
+export function primitiveLink({ group, kind, name }) {
+  const params = { group: group === 'default' ? undefined : group, name }, text = h(Name, { text: name });
+  const target = lockKinds.includes(kind) ? href('locks', { kind, ...params })
+    : kind.endsWith('queue') ? href('queues', { kind, ...params })
+      : kind === 'map' ? href('maps', params) : kind === 'znode' && href('znodes', { path: name });
+  return target ? h('a', { href: target }, text) : text;
+}
+
+/**
+ * Shows a holder, a waiter or a worker. It links to the session if the member has described that to this user.
+ * @param {import('./types.js').Owner & {name?: string}} owner
+ */
+export function ownerCell({ name, client, session, address }) {
+  const text = h(Name, { text: name || client || session || '' });
+  return h(Fragment, null,
+    client === undefined ? text : h('a', { href: href('clients', { session }) }, text),
+    h('small', { class: 'coordination-detail' },
+      name && client && name !== client && [h(Name, { text: client }), ' · '],
+      !session ? 'HTTP lease' : address === '' ? 'Not connected' : address));
+}
