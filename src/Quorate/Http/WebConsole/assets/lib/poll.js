@@ -13,6 +13,7 @@ const interval = 2000;
 
 /**
  * Loads data now, then every two seconds while the tab is visible, and after each change that this page makes.
+ * Data that is costly to load can set another interval in its field refreshSeconds.
  * @template T
  * @param {(signal: AbortSignal) => Promise<T>} load
  * @param {unknown[]} inputs What the data depends on. If their JSON changes, the old data is dropped.
@@ -29,11 +30,11 @@ export function usePoll(load, inputs) {
       try {
         const data = await latest.current(signal);
         if (!signal.aborted) setState({ key, data, time: Date.now() });
-        return true;
+        return 1000 * Object(data).refreshSeconds || interval;
       } catch (thrown) {
         const status = thrown instanceof ApiError ? thrown.status : 0;
         if (!signal.aborted) setState(old => ({ ...status >= 400 && status < 500 ? { key } : old, error: toError(thrown) }));
-        return status !== 403; // every refusal is audited, so it is repeated only when the user acts
+        return status === 403 ? 0 : interval; // every refusal is audited, so it is repeated only when the user acts
       }
     });
   }, [key]);
@@ -42,7 +43,7 @@ export function usePoll(load, inputs) {
 
 /**
  * Runs one attempt at a time, and returns a function that stops them.
- * @param {(signal: AbortSignal) => Promise<boolean>} attempt Returns whether to schedule another attempt.
+ * @param {(signal: AbortSignal) => Promise<number>} attempt Returns the milliseconds until the next attempt, or 0 for none.
  */
 function repeat(attempt) {
   let current = new AbortController(), timer = 0;
@@ -53,7 +54,8 @@ function repeat(attempt) {
   const run = async () => {
     cancel();
     const { signal } = current = new AbortController();
-    if (await attempt(signal) && !signal.aborted) timer = setTimeout(runIfVisible, interval);
+    const delay = await attempt(signal);
+    if (delay > 0 && !signal.aborted) timer = setTimeout(runIfVisible, delay);
   };
   const runIfVisible = () => document.hidden || run();
   const unsubscribe = changes.subscribe(run);
