@@ -16,7 +16,7 @@ public sealed class CoordinationAccessTests
             ConnectionString = cluster.Servers, ClientName = "app-1", User = "app", Password = TestCluster.PasswordOf("app"),
         });
         var grant = await app.GetLock("jobs/1").AcquireAsync();
-        await app.GetLock("secret").AcquireAsync();
+        await using var hidden = await app.GetLock("secret").AcquireAsync();
         foreach (string name in new[] { "mail", "jobs/secret" }) await app.GetWorkQueue<string>(name).DeadLetters.AddAsync("letter");
 
         await using var tab = await ConsoleTab.OpenAsync(cluster.Url() + "#/locks");

@@ -17,8 +17,8 @@ public sealed class CoordinationApiTests(CoordinationCluster cluster)
     {
         await using var client = cluster.Connect("pager");
         string[] names = [.. Enumerable.Range(10, 60).Select(i => $"paged-{i}")];
-        foreach (var group in new[] { client, client.GetGroup("shop") })
-            await Task.WhenAll(names.Select(name => group.GetLock(name).AcquireAsync()));
+        QuorateGroup[] groups = [client, client.GetGroup("shop")];
+        var grants = await Task.WhenAll(groups.SelectMany(group => names.Select(name => group.GetLock(name).AcquireAsync())));
         var locks = await cluster.ReadAllAsync("locks?search=PAGED-&limit=21", page => page["locks"]);
         Assert.Equal(names.SelectMany(name => new[] { name, name }), locks.Select(one => (string)one["name"]!));
 
@@ -27,19 +27,21 @@ public sealed class CoordinationApiTests(CoordinationCluster cluster)
         var held = await cluster.ReadAllAsync($"client?session={sessions[0]["id"]}&limit=7", page => page["session"]!["resources"]);
         Assert.Equal(names, held.Select(one => (string)one["name"]!));
 
-        for (int i = 0; i < 7; i++) _ = client.GetSemaphore("slots", 2).AcquireAsync();
+        var permits = Enumerable.Range(0, 7).Select(_ => client.GetSemaphore("slots", 2).AcquireAsync()).ToList();
         await cluster.WaitForWaitersAsync("kind=semaphore&name=slots", 5);
         var requests = await cluster.ReadAllAsync("lock?kind=semaphore&name=slots&limit=3", page => page["requests"]);
         Assert.Equal([null, null, 1, 2, 3, 4, 5], requests.Select(one => (int?)one["place"]));
+        GC.KeepAlive((grants, permits)); // a collected grant is released
     }
 
     [Fact]
     public async Task The_work_of_a_read_does_not_depend_on_the_number_of_locks()
     {
         await using QuorateClient holder = cluster.Connect("many"), waiter = cluster.Connect("waiter");
-        await holder.Groups.CreateAsync("many", new() { Partitions = 1, Replicas = 1 });
+        await holder.Groups.CreateAsync("many", new QuorateGroupOptions { Partitions = 1, Replicas = 1 });
         var group = holder.GetGroup("many");
-        await Task.WhenAll(Enumerable.Range(0, CoordinationListing.MaxPrimitives).Select(i => group.GetLock($"a{i}").AcquireAsync()));
+        var grants = await Task.WhenAll(
+            Enumerable.Range(0, CoordinationListing.MaxPrimitives).Select(i => group.GetLock($"a{i}").AcquireAsync()));
         var request = new CoordinationRequest(new DefaultHttpContext(), (ConnectedClient)holder);
         var partition = await request.Sessions.PartitionOfAsync("z", "many", default);
         Task<CoordinationPage> ReadAsync(CoordinationQuery query) =>
@@ -67,6 +69,7 @@ public sealed class CoordinationApiTests(CoordinationCluster cluster)
         await next;
         Assert.Equal(0, (await ReadAsync(contended)).Examined);
         await holder.Groups.DeleteAsync("many");
+        GC.KeepAlive(grants);
     }
 
     [Fact]

@@ -14,7 +14,8 @@ public sealed class CoordinationCluster : IAsyncLifetime, IDisposable
     {
         await Members.StartAsync("auditLog=" + Members.PathOf("audit"));
         await using var client = Connect("setup");
-        await client.Groups.CreateAsync("shop", new() { Partitions = 4, Replicas = 1, PartitionBy = QuoratePartitionBy.Key });
+        await client.Groups.CreateAsync("shop",
+            new QuorateGroupOptions { Partitions = 4, Replicas = 1, PartitionBy = QuoratePartitionBy.Key });
     }
 
     public QuorateClient Connect(string name, int timeoutSeconds = 30) => QuorateClient.Create(new QuorateClientOptions
@@ -32,7 +33,10 @@ public sealed class CoordinationCluster : IAsyncLifetime, IDisposable
         var all = new List<JsonNode>();
         for (string? from = ""; from is not null;)
         {
-            var page = await ReadAsync($"{route}&from={from}");
+            JsonNode page = new JsonObject();
+            await Members.WaitUntilAsync(
+                async () => (page = await ReadAsync($"{route}&from={from}"))["unavailable"] is not JsonArray { Count: > 0 },
+                "all partitions respond");
             all.AddRange(list(page)!.AsArray().OfType<JsonNode>());
             from = (string?)page["next"];
         }

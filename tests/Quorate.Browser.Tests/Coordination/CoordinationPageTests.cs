@@ -13,12 +13,13 @@ public sealed class CoordinationPageTests(CoordinationCluster cluster)
         await using QuorateClient first = cluster.Connect("billing-1"), stuck = cluster.Connect("<b>hung</b>", timeoutSeconds: 5),
             last = cluster.Connect("billing-3");
         string query = "group=shop&name=" + Uri.EscapeDataString(Hostile);
-        await first.GetElection("scheduler").CampaignAsync();
-        await last.GetSemaphore("gateway", 3).AcquireAsync();
+        await using var leadership = await first.GetElection("scheduler").CampaignAsync();
+        await using var permit = await last.GetSemaphore("gateway", 3).AcquireAsync();
         var early = await first.GetGroup("shop").GetLock(Hostile).AcquireAsync();
         var second = stuck.GetGroup("shop").GetLock(Hostile).AcquireAsync();
         await cluster.WaitForWaitersAsync(query, 1);
-        var overlaps = OverlapsAsync(last.GetGroup("shop").GetLock(Hostile).AcquireAsync(), second);
+        var third = last.GetGroup("shop").GetLock(Hostile).AcquireAsync();
+        var overlaps = OverlapsAsync(third, second);
         await cluster.WaitForWaitersAsync(query, 2);
 
         await using var tab = await cluster.OpenAsync("locks");
@@ -45,6 +46,7 @@ public sealed class CoordinationPageTests(CoordinationCluster cluster)
         await tab.ChooseAsync("Break");
         await Expect(tab.Button("Break the grant of billing-3")).ToBeVisibleAsync();
         Assert.False(await overlaps);
+        await using var passedOn = await third;
         await cluster.WaitForAuditAsync("/api/break/", $"token={(await second).Fence.Token}", "done");
 
         await tab.Link("billing-3").ClickAsync();
@@ -83,7 +85,7 @@ public sealed class CoordinationPageTests(CoordinationCluster cluster)
         var failed = await queue.TakeAsync();
         await failed.ReportErrorAsync("<i>mailbox full</i>");
         await failed.RetryAsync(TimeSpan.Zero);
-        await queue.TakeAsync();
+        await using var taken = await queue.TakeAsync();
 
         await using var tab = await cluster.OpenAsync("queues");
         await Expect(tab.Row(Hostile).Locator(".number")).ToHaveTextAsync(["1", "1", "0", "1"]);
@@ -142,7 +144,7 @@ public sealed class CoordinationPageTests(CoordinationCluster cluster)
     public async Task A_ZooKeeper_session_is_found_and_ended()
     {
         await using var typed = cluster.Connect(Hostile);
-        await typed.GetReaderWriterLock("catalog").AcquireReadLockAsync();
+        await using var reading = await typed.GetReaderWriterLock("catalog").AcquireReadLockAsync();
         await using var tab = await cluster.OpenAsync("clients");
         await Expect(tab.Row(Hostile)).ToContainTextAsync("Holds reader-writer lock catalog");
         await tab.CheckAppearanceAsync("clients");
