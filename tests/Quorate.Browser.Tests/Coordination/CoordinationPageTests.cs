@@ -99,7 +99,7 @@ public sealed class CoordinationPageTests(CoordinationCluster cluster)
         await Expect(tab.Row($"{failed.Id}")).ToContainTextAsync("<i>mailbox full</i>");
         await tab.CheckAppearanceAsync("queue");
         await tab.Button($"View {failed.Id}").ClickAsync();
-        await Expect(tab.Dialog).ToContainTextAsync("the end");
+        Assert.Contains("the end", await tab.Dialog.GetByRole(AriaRole.Textbox).InputValueAsync(), StringComparison.Ordinal);
         await tab.CheckAppearanceAsync("queue-item");
         await tab.ChooseAsync("Close");
         await tab.Button($"Retry {failed.Id}").ClickAsync();

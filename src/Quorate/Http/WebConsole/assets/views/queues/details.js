@@ -41,7 +41,7 @@ export function QueueDetails({ params: { group = 'default', kind = 'work-queue',
 /** @param {{queue: import('../coordination/types.js').Responses['queue'], show: string}} props */
 function Items({ queue, show }) {
   const { error, run } = useAction(), isDead = show === 'dead';
-  const [opened, setOpened] = useState(/** @type {{item: Item, bytes: Uint8Array<ArrayBuffer>} | null} */ (null));
+  const [opened, setOpened] = useState(/** @type {{item: Item, bytes: Uint8Array} | null} */ (null));
   useLayoutEffect(() => void (error && scrollTo(0, 0)), [error]);
   /** @param {Item} item */
   const open = item => run(async () => setOpened({ item, bytes: await readValue(queue, item, isDead) }));

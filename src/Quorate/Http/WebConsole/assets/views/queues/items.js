@@ -18,7 +18,7 @@ const report = async (verb, response) => toast(`${verb} ${count((await response.
 /** @param {Item} item */
 export const previewOf = item => h('div', { class: 'queue-value' }, h(ValuePreview, { bytes: fromBase64(item.preview), size: item.size }));
 
-/** @type {(queue: Queue, item: Item, isDead: boolean) => Promise<Uint8Array<ArrayBuffer>>} */
+/** @type {(queue: Queue, item: Item, isDead: boolean) => Promise<Uint8Array>} */
 export const readValue = async (queue, item, isDead) => {
   const start = fromBase64(item.preview);
   if (start.length === item.size) return start;
