@@ -15,8 +15,8 @@ export function ClientDetails({ params: { session: id, from } }) {
   const poll = useCoordination('client', { session: id, from }), session = poll.data?.session;
   return h(Fragment, null,
     h(PageHeader, {
-      title: h(Name, { text: session?.client || 'Client' }), description: `Session ${id}`,
-      trail: [{ label: 'Clients', href: href('clients') }],
+      title: h(Name, { text: session?.client || 'Client' }), trail: [{ label: 'Clients', href: href('clients') }],
+      description: [`Session ${id}`, session && [' in group ', h(Name, { text: session.group })]],
     }, session && h(Button, { kind: 'danger', disabled: session.revoked, onClick: () => confirmEnd(session) }, 'End session')),
     loaded(poll, page => session ? details(session, page)
       : h(Card, null, h(Empty, { title: 'This session has ended' }, 'It holds nothing. Its client may have opened a new session.'))));
@@ -32,7 +32,7 @@ const details = (session, page) => h(Fragment, null,
   h(Card, null, h(Facts, {
     items: [
       ['State', stateOf(session)], ['Protocol', protocolOf(session)], ['Address', session.address || '–'],
-      ['User', session.user ? h(Name, { text: session.user }) : '–'], ['Group', h(Name, { text: session.group })],
+      ['User', session.user ? h(Name, { text: session.user }) : '–'],
       ['Member', session.member || '–'], ['Timeout', duration(session.timeoutSeconds)],
     ],
   })),

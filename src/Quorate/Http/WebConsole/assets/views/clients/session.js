@@ -1,4 +1,5 @@
 import { h } from 'preact';
+import { href } from '../../lib/route.js';
 import { Badge, Name } from '../../ui/layout.js';
 import { kindText, primitiveLink } from '../coordination/links.js';
 
@@ -22,8 +23,8 @@ export const stateOf = session => session.revoked ? h(Badge, { tone: 'accent' },
 export const keyOf = ({ kind, key }) => key && [kind.endsWith('queue') ? 'item ' : 'entry ', h(Name, { text: key })];
 
 /** @param {Session} session */
-export const resourceList = ({ resources, moreResources, group }) => h('ul', { class: 'client-resources' },
+export const resourceList = ({ id, resources, moreResources, group }) => h('ul', { class: 'client-resources' },
   resources.map(one => h('li', null,
     one.waiting ? 'Waits for ' : 'Holds ', one.key && [keyOf(one), ' of '], kindText(one.kind), ' ', primitiveLink({ ...one, group }))),
-  moreResources && h('li', { class: 'muted' }, 'More on the client’s page'),
+  moreResources && h('li', null, 'There is more: ', h('a', { href: href('clients', { session: id }) }, 'show all')),
   resources.length === 0 && h('li', { class: 'muted' }, 'Nothing'));

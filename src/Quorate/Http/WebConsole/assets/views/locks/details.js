@@ -49,10 +49,10 @@ const requests = (lock, mayBreak) => table({
     { title: 'State', cell: one => state(lock.kind, one) },
     { title: 'Client', cell: ownerCell },
     { title: 'Access', cell: one => lock.kind === 'semaphore' ? count(one.permits, 'permit') : one.shared ? 'Shared' : 'Exclusive' },
-    { title: 'Token', cell: one => one.token ?? '–' },
+    { title: 'Token', cell: one => one.token },
     {
       title: 'Held for',
-      cell: one => [duration(one.heldSeconds), one.since && h('small', { class: 'coordination-detail' }, `since ${dateTime(one.since)}`)],
+      cell: one => one.since && [duration(one.heldSeconds), h('small', { class: 'coordination-detail' }, `since ${dateTime(one.since)}`)],
     },
     {
       title: 'Actions', kind: 'actions',
