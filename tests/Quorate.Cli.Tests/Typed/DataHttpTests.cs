@@ -261,7 +261,7 @@ public sealed class DataHttpTests(ServedMember member) : IClassFixture<ServedMem
                 .Select(o => (Path: path.Name, Method: o.Name.ToUpperInvariant())))
             .ToArray();
         await using var members = new MembersInProcess(1);
-        var routes = MemberHttp.RoutesOf(members.All[0]).Where(r => r.Path != "/").ToArray();
+        var routes = MemberHttp.RoutesOf(members.All[0]).Where(r => r.Path != "/" && r.Folder != "/console/").ToArray();
         static bool Is(HttpRoute route, string path) =>
             route.Folder is { } folder ? path.StartsWith(folder, StringComparison.Ordinal) : route.Path == path;
         Assert.All(described, one => Assert.Contains(routes, r => Is(r, one.Path) && r.Methods.Contains(one.Method)));

@@ -27,8 +27,8 @@ internal sealed class DataRequestRunner(int max)
         catch (QuorateNotAllowedException error) when (HttpCaller.Of(context) is { Kind: CallerKind.User } caller)
         {
             var (code, reason) = !error.Message.Contains(ClosingReasons.WrongUser, StringComparison.Ordinal) ? (403, error.Message)
-                : (503, $"another member does not accept the sign-in of {caller.User.Name}: upgrade all members and copy the users file "
-                    + "to each, or use the operator's key");
+                : (503, $"another member does not accept the sign-in of {caller.User.Name}: "
+                    + "upgrade all members, and copy the users file to each");
             await RefuseAsync(context, code, reason.ReplaceLineEndings(" "), unavailable).ConfigureAwait(false);
         }
         catch (Exception error) when (StatusCodeOf(error) is { } code)

@@ -4,7 +4,7 @@ import { token } from '../../lib/api.js';
 import { Button, Form } from '../../ui/controls.js';
 import { Dialog } from '../../ui/dialog.js';
 import { ErrorNotice, useAction } from '../../ui/feedback.js';
-import { PageHeader } from '../../ui/layout.js';
+import { Name, PageHeader } from '../../ui/layout.js';
 import { useCredentials } from './credentials.js';
 import { signOut } from './session.js';
 
@@ -22,7 +22,7 @@ export function Account({ identity }) {
       isSigningIn && h(SignInDialog, { identity, onClose: () => setSigningIn(false) }));
   }
   return identity.user === null ? null : h('div', { class: 'account' },
-    h('bdi', { title: `Signed in as ${identity.user}` }, identity.user),
+    h(Name, { text: identity.user }),
     identity.kind !== 'application' && token.value !== '' && h(Button, { onClick: signOut }, 'Sign out'));
 }
 
