@@ -20,7 +20,7 @@ public sealed class HttpAccessTests : IDisposable, IAudit
     /// <summary>What docs/security.md opens to every caller. It is written out here, so that a wrong row fails the matrix.</summary>
     private static readonly string[] s_openReads =
     [
-        "/api/login", "/console/" + HttpRoute.CatchAll,
+        "/api/overview", "/api/login", "/console/" + HttpRoute.CatchAll,
         "/api/topology", "/api/topology/partitions",
         "/", "/health", "/health/live", "/health/ready", "/health/safe-to-stop", "/metrics", "/api/status", "/api/members", "/api/groups",
         "/api/openapi.json", "/registers/" + HttpRoute.CatchAll, "/ring",

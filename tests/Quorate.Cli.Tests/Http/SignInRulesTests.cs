@@ -5,6 +5,7 @@ using Quorate.Hosting;
 using Quorate.Http;
 using Quorate.Http.Data;
 using Quorate.Http.SignIn;
+using Quorate.Runtime.Frontends;
 using Quorate.Typed;
 using Quorate.Wire;
 
@@ -134,6 +135,16 @@ public sealed class SignInRulesTests : IDisposable
         var route = new HttpAccess(anyone: true, Key, ["member.test"], () => null).Guard(new("/api/transfer", _ => Task.CompletedTask));
         Assert.Equal(code, await PostAsync(route, context =>
             (context.Request.Host, context.Request.Headers.Origin, context.Request.Headers["Sec-Fetch-Site"]) = (new(host), origin, site)));
+    }
+
+    [Theory]
+    [InlineData(ClosingReasons.WrongUser + ": ann", 503)]
+    [InlineData("an older release's password is wrong: ann", 503)]
+    [InlineData("user ann does not have permission to read map \"password is wrong: ann\"", 403)]
+    public async Task A_login_that_another_member_refuses_is_not_a_missing_permission(string refusal, int code)
+    {
+        var route = new HttpRoute("/api/primitives", new DataRequestRunner(1).Wrap(_ => throw new QuorateNotAllowedException(refusal)));
+        Assert.Equal(code, await PostAsync(route, context => context.Features.Set(HttpCaller.For(UserOf("ann")))));
     }
 
     private static User UserOf(string name) => new(name, Proof.Password, "hash", UserRights.None);

@@ -1,6 +1,5 @@
 using Microsoft.AspNetCore.Http;
 using Quorate.Client;
-using Quorate.Runtime.Frontends;
 
 namespace Quorate.Http.Data;
 
@@ -26,7 +25,9 @@ internal sealed class DataRequestRunner(int max)
         }
         catch (QuorateNotAllowedException error) when (HttpCaller.Of(context) is { Kind: CallerKind.User } caller)
         {
-            var (code, reason) = !error.Message.Contains(ClosingReasons.WrongUser, StringComparison.Ordinal) ? (403, error.Message)
+            // Every release ends the refusal of a login with these words.
+            bool isLoginRefused = error.Message.EndsWith("password is wrong: " + caller.User.Name, StringComparison.Ordinal);
+            var (code, reason) = !isLoginRefused ? (403, error.Message)
                 : (503, $"another member does not accept the sign-in of {caller.User.Name}: "
                     + "upgrade all members, and copy the users file to each");
             await RefuseAsync(context, code, reason.ReplaceLineEndings(" "), unavailable).ConfigureAwait(false);
