@@ -132,6 +132,9 @@ public sealed class ZnodeApiTests(ZnodeMember member) : IClassFixture<ZnodeMembe
         await Api.SendAsync(200, "POST", "?path=/a", AclOf(longest));
         foreach (string target in (string[])["?path=/a", "?path=/zookeeper&mzxid=any", "/subtree?path=/&zxid=any"])
             await Api.SendAsync(400, "DELETE", target);
+        string search = "/children?path=/&contains=" + new string('x', ZnodeApi.MaxSearchBytes);
+        await Api.GetAsync(search);
+        await Api.SendAsync(400, "GET", search + "x");
         await Api.As("ip", "127.0.0.1:1").SendAsync(400, "GET", "?path=/");
         await Api.With("X-Forwarded-For", "192.0.2.1").SendAsync(403, "GET", "?path=/");
         var most = Enumerable.Range(0, ZnodeAccess.MaxCredentials).Aggregate(Api, static (api, _) => api.As("digest", "a:1"));

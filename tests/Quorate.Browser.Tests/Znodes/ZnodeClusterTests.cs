@@ -48,7 +48,7 @@ public sealed class ZnodeClusterTests
         cluster.AddUser("reader", "--read", "*");
         cluster.AddUser("shop", "--read", "shop", "--write", "shop");
         await cluster.StartAsync("jaasFile=" + cluster.PathOf("jaas"), "requiredAuthSchemes=sasl", "saslSuperUsers=boss",
-            "auditLog=" + cluster.PathOf("audit"));
+            "x509=true", "auditLog=" + cluster.PathOf("audit"));
         var api = new ZnodeClient(cluster.Http, cluster.Url());
         async Task<ZnodeClient> SignInAsync(string user) => api.With("Quorate-Token", await cluster.SignInAsync(user, 1));
         var (ann, reader) = (await SignInAsync("ann"), (await SignInAsync("reader")).As("sasl", "kafka:secret1"));
@@ -62,7 +62,8 @@ public sealed class ZnodeClusterTests
         foreach (var caller in refused) await caller.SendAsync(403, "GET", "?path=/");
 
         await ann.As("sasl", "kafka:secret1").SendAsync(200, "POST", "?path=/kafka", AclOf(new Acl(31, "auth", "")));
-        await ann.As("sasl", "kafka:secret1").SendAsync(200, "POST", "?path=/other", AclOf(new Acl(31, "sasl", "other")));
+        await ann.As("sasl", "kafka:secret1").SendAsync(200, "POST", "?path=/other",
+            AclOf(new(31, "sasl", "other"), new(31, "x509", "CN=ann")));
         Assert.True((bool)(await reader.GetAsync("?path=/kafka"))["readOnly"]!);
         await reader.SendAsync(403, "DELETE", "?path=/kafka&mzxid=any");
         await reader.SendAsync(403, "GET", "?path=/other");
@@ -81,14 +82,16 @@ public sealed class ZnodeClusterTests
     }
 
     [Fact]
-    public async Task A_flight_record_with_changes_over_HTTP_replays()
+    public async Task A_full_member_accepts_only_deletes_and_its_flight_record_replays()
     {
         using var cluster = new TestCluster(1);
-        await cluster.StartAsync("record=" + cluster.PathOf("record"));
+        await cluster.StartAsync("record=" + cluster.PathOf("record"), "memoryBudget=16777216");
         var api = new ZnodeClient(cluster.Http, cluster.Url()).As("digest", "a:b");
         await api.GetAsync("/children?path=/");
         await api.SendAsync(200, "POST", "?path=/n", Data("1"));
         await api.SendAsync(412, "PUT", "?path=/n&mzxid=0", Data("2"));
+        await cluster.WaitUntilAsync(async () => (await api.TrySendAsync("POST", "?path=/n/&mode=sequential", Data(new('x', 1_000_000))))
+            .Text.Contains("memory budget", StringComparison.Ordinal), "the member is full");
         await api.SendAsync(200, "DELETE", "/subtree?path=/n&zxid=any");
         cluster[1].Signal(15);
         cluster[1].WaitForEnd(60);
@@ -96,7 +99,7 @@ public sealed class ZnodeClusterTests
         var outcome = Quorate.Shell.MemberReplay.Run(cluster.PathOf("record"), "",
             line => writes += line.Contains("WriteInSession", StringComparison.Ordinal) ? 1 : 0);
         Assert.True(outcome.IsClean, outcome.Breach + outcome.Difference + outcome.Damage);
-        Assert.Equal(2, writes);
+        Assert.NotEqual(0, writes);
     }
 
     /// <summary>Creates a znode, also if an election interrupts an attempt.</summary>

@@ -14,6 +14,7 @@ public sealed class ZnodeViewTests(ZnodeMember member) : IClassFixture<ZnodeMemb
         await Expect(tab.Main).ToContainTextAsync("50 of 60 children");
         await tab.Button("Next").ClickAsync();
         await Expect(tab.Link("000059")).ToBeVisibleAsync();
+        await Expect(tab.Button("Next")).ToBeFocusedAsync();
         await EnterAsync(tab, "Name contains", "%2F?");
         await Expect(tab.Main).ToContainTextAsync("No matching children");
         member.Create("/list/" + hostile, hostile, flags: 1);

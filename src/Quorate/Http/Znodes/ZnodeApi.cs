@@ -11,6 +11,9 @@ namespace Quorate.Http.Znodes;
 /// <summary>The HTTP routes for the ZooKeeper tree (docs/http.md). Each takes the znode's path from the query string.</summary>
 internal sealed class ZnodeApi
 {
+    /// <summary>Bounds the time to search one long name, which cannot be divided between turns.</summary>
+    public const int MaxSearchBytes = 256;
+
     private const int MaxConcurrentWrites = 16;
 
     private readonly DataRequestRunner _reads = new(ChildWindows.MaxWindows), _writes = new(MaxConcurrentWrites);
@@ -67,6 +70,7 @@ internal sealed class ZnodeApi
         var path = PathOf(context);
         var query = new ChildQuery(
             path.Bytes, Encoding.UTF8.GetBytes(Parameter(context, "from")), Encoding.UTF8.GetBytes(Parameter(context, "contains")));
+        if (query.Contains.Length > MaxSearchBytes) throw new FormatException($"the search text exceeds {MaxSearchBytes} bytes");
         int limit = MapApi.LimitOf(Parameter(context, "limit")), wanted = limit;
         var page = await _queries.WhileServingAsync((frontend, sessions) =>
         {

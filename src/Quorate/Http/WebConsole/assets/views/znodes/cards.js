@@ -16,26 +16,25 @@ const noData = new Uint8Array();
 
 /** @param {{path: string, search?: string, page: import('../../lib/poll.js').Poll<ChildPage>}} props */
 export function ChildrenCard({ path, search, page }) {
+  const { children = [], total = 0, next } = page.data ?? {};
   const nameOf = (/** @type {Child} */ { name, type }) => h('div', { class: 'row' },
     h('a', { href: linkTo(childPath(path, name)) }, h(Name, { text: name })),
     type !== 'persistent' && h(Badge, { tone: type ? 'accent' : 'warning' }, type ?? 'no access'));
   return h('div', { class: 'stack znode-children' }, h(Card, { title: 'Children' },
     h(SearchBox, { label: 'Name contains', value: search, onSearch: text => setParams({ search: text, from: undefined }) }),
-    loaded(page, ({ children, total, next }) => [
-      table({
-        label: 'Children',
-        rows: children,
-        key: ({ name }) => name,
-        columns: [
-          { title: 'Name', cell: nameOf },
-          { title: 'Children', kind: 'number', cell: child => number(child.numChildren) },
-          { title: 'Size', kind: 'number', cell: child => bytes(child.dataLength) },
-        ],
-        empty: total === 0 ? h(Empty, { title: 'No children' })
-          : h(Empty, { title: 'No matching children' }, search && 'The search is case-sensitive.'),
-      }),
-      h(Pager, { next }, total > 0 && `${children.length < total ? `${children.length} of ` : ''}${count(total, 'child', 'children')}`),
-    ])));
+    loaded(page, () => table({
+      label: 'Children',
+      rows: children,
+      key: ({ name }) => name,
+      columns: [
+        { title: 'Name', cell: nameOf },
+        { title: 'Children', kind: 'number', cell: child => number(child.numChildren) },
+        { title: 'Size', kind: 'number', cell: child => bytes(child.dataLength) },
+      ],
+      empty: total === 0 ? h(Empty, { title: 'No children' })
+        : h(Empty, { title: 'No matching children' }, search && 'The search is case-sensitive.'),
+    })),
+    h(Pager, { next }, total > 0 && `${children.length < total ? `${children.length} of ` : ''}${count(total, 'child', 'children')}`)));
 }
 
 /** @param {{znode: Znode, isDeleted: boolean}} props */

@@ -35,8 +35,8 @@ export function CreateDialog({ path, parent, onClose }) {
       h(TextField, { label: 'Name', value: name, required: mode !== 'sequential', onChange: setName }),
       h(Select, { label: 'Type', value: mode, options: modes, onChange: setMode })),
     h(ValueEditor, { initial: noData, isNew: true, maxBytes: parent?.maxBytes, onChange: setData }),
-    h('div', null,
-      h('h3', null, 'Access control list'),
-      h('small', null, inherited ? 'Copied from the parent.' : 'The ACL of the parent cannot be copied without the admin permission.')),
-    h(AclEditor, { acl, onChange: setAcl }));
+    h('details', { class: 'znode-acl', open: !inherited },
+      h('summary', null, 'Access control list', acl === inherited && h('span', { class: 'muted' }, ' (copied from the parent)')),
+      !inherited && h('p', { class: 'muted' }, 'The ACL of the parent cannot be copied without the admin permission.'),
+      h(AclEditor, { acl, onChange: setAcl })));
 }
