@@ -17,7 +17,7 @@ public sealed class ChildWindowTests
 
     [Theory]
     [InlineData("", "", false)]
-    [InlineData("5", "77", false)]
+    [InlineData("2", "77", false)]
     [InlineData("", "77", true)]
     public void A_scan_in_slices_misses_nothing_while_children_change(string from, string contains, bool compacts)
     {
