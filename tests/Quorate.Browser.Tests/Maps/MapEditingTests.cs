@@ -39,6 +39,7 @@ public sealed class MapEditingTests(MapCluster cluster)
         await tab.ChooseAsync("Delete");
         await Expect(tab.Dialog).ToContainTextAsync("changed or removed");
         await tab.ChooseAsync("Cancel");
+        await Expect(tab.Field("Current value")).ToHaveValueAsync("\"kept\"");
         await tab.Button("Discard changes").ClickAsync();
         await Expect(tab.Field("Value")).ToHaveValueAsync("\"kept\"");
         await tab.Field("Value").FillAsync("\"late\"");
@@ -63,6 +64,9 @@ public sealed class MapEditingTests(MapCluster cluster)
         });
         await Expect(tab.Page.GetByText("The stored value now equals yours.")).ToBeVisibleAsync();
         await Expect(tab.Main).Not.ToContainTextAsync("The outcome is unknown");
+        await tab.Button("Hex").ClickAsync();
+        await cluster.Client.GetMap<string, int>("unknown").SetAsync("k", 3);
+        await Expect(tab.Field("Value")).ToHaveValueAsync("33"); // the editor follows the entry again, in the chosen format
     }
 
     [BrowserFact]
@@ -117,8 +121,11 @@ public sealed class MapEditingTests(MapCluster cluster)
         var download = await tab.Page.RunAndWaitForDownloadAsync(() => tab.Button("Download").ClickAsync());
         Assert.Equal(largest, await File.ReadAllBytesAsync(await download.PathAsync()));
 
-        async Task UploadAsync(byte[] bytes) => await (await tab.Page.RunAndWaitForFileChooserAsync(() => tab.Button("Upload").ClickAsync()))
-            .SetFilesAsync(new FilePayload { Name = "file", MimeType = "application/octet-stream", Buffer = bytes });
+        async Task UploadAsync(byte[] bytes)
+        {
+            var chooser = await tab.Page.RunAndWaitForFileChooserAsync(() => tab.Button("Upload").ClickAsync());
+            await chooser.SetFilesAsync(new FilePayload { Name = "file", MimeType = "application/octet-stream", Buffer = bytes });
+        }
     }
 
     [BrowserFact]

@@ -104,6 +104,7 @@ public sealed class MapViewTests(MapCluster cluster)
         await tab.Link("loads").ClickAsync();
         await Expect(tab.Main).ToContainTextAsync("cannot show the entries of a gossip group");
         await cluster.GoAsync(tab, "group=shop&name=shelves");
+        await Expect(Keys(tab)).ToHaveCountAsync(1);
         await tab.Button("New entry").ClickAsync();
         await tab.Field("Key").FillAsync("[\"north\",10]");
         await tab.Field("Value").FillAsync("7");

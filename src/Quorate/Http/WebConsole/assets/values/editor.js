@@ -30,7 +30,8 @@ export function ValueEditor({ initial, onChange, revision, maxBytes = 1024 * 102
   const problem = useMemo(() => readOnly ? '' : problemOf(draft, maxBytes), [draft, readOnly, maxBytes]);
   const warning = useMemo(() => bytes && !problem && !isNew ? typeWarning(initial, bytes) : '', [bytes, initial, problem]);
   useLayoutEffect(() => {
-    if (problem || !bytes || !sameBytes(bytes, initial)) setDraft(draftOf(initial));
+    const choseHex = draft.format === 'Hex' && bytes && textDraft(bytes);
+    if (problem || !bytes || !sameBytes(bytes, initial)) setDraft(choseHex ? hexDraft(initial) : draftOf(initial));
   }, [revision]);
   /** @param {Draft} next */
   const change = next => {

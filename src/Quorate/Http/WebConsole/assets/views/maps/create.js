@@ -39,12 +39,12 @@ function CreateDialog({ target, title, onClose }) {
       label: 'Name', value: name, onChange: setName, required: true, hint: 'A map exists while it has entries, so add its first one below.',
     }),
     h('div', { class: 'map-fields' },
-      h(TextField, { label: 'Key', value: key, onChange: setKey, hint: target.keyType && `Of type ${target.keyType}` }),
+      h(TextField, { label: 'Key', value: key, onChange: setKey, required: true, hint: target.keyType && `Of type ${target.keyType}` }),
       !target.keyType && h(TextField, {
         label: 'Key type', value: keyType, onChange: setKeyType, placeholder: 'string',
         hint: 'Or integer, guid, date, time, or a tuple such as string,integer',
       }),
       h(TextField, { label: 'Time to live', value: ttl, onChange: setTtl, placeholder: 'Never expires', hint: 'Such as 30s, 5m or 12h' })),
     h(ValueEditor, { initial, onChange: setValue, isNew: true }),
-    h('small', null, 'The .NET client reads strings and objects from JSON. It can read other values only as byte[].'));
+    h('small', null, 'The .NET client expects JSON, also for a string. It can read a value that is not JSON only as byte[].'));
 }

@@ -26,8 +26,9 @@ export function EntryList({ map, params, trail }) {
   if (poll.data) lastKeyType.current = poll.data.keyType;
   const keyType = lastKeyType.current, isText = !keyType || keyType === 'string';
   const onExport = () => exporting.run(() => poll.data && exportPage(map, poll.data));
+  const title = h('span', { class: 'map-title' }, h(Name, { text: map.name }));
   return h(Fragment, null,
-    h(PageHeader, { title: h(Name, { text: map.name }), description: !isText && `The keys are of type ${keyType}.`, trail },
+    h(PageHeader, { title, description: !isText && `The keys are of type ${keyType}.`, trail },
       h(Button, { disabled: exporting.busy || !poll.data?.rows.length, onClick: onExport }, 'Export page'),
       h(CreateButton, { ...map, keyType })),
     h(ErrorNotice, { error: exporting.error }),
