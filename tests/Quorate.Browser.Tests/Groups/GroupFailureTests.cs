@@ -50,7 +50,8 @@ public sealed class GroupFailureTests : IDisposable
             for (int i = 0; i < 10; i++) await map.SetAsync(i, i);
         }));
         foreach (string name in names)
-            await WaitForAsync(name, g => CellOf(g, paused) is { Role: "missing", Lag: >= 10 } && g.Members[paused - 1].Lag >= 10
+            await WaitForAsync(name, g => CellOf(g, paused) is { Role: "missing", Lag: >= 10 }
+                && g.Members[paused - 1] is { Lag: >= 10, Leads: null }
                 && g.Partitions[0].Leader is { } leader && CellOf(g, leader).Lag == 0);
         await Expect(tab.Row("Leader").GetByRole(AriaRole.Cell).Nth(paused - 1)).ToContainTextAsync("behind");
         await tab.Main.GetByText("Legend").ClickAsync();

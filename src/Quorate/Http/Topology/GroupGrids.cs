@@ -64,8 +64,12 @@ internal sealed class GroupGrids(Member member)
         return
         [
             .. ids.Order().Select(id => new MemberTotals(id, _rows.IsLinked(new ReplicaId(id)), drained.Contains(id), held[id].Count(),
-                held[id].Count(static r => r.Role == ReplicaRole.Leader), held[id].Count(static r => r.HasProblem),
+                LeadsOf(held[id]), held[id].Count(static r => r.HasProblem),
                 held[id].Any(static r => r.Lag is not null) ? held[id].Sum(static r => r.Lag) : null)),
         ];
     }
+
+    private static int? LeadsOf(IEnumerable<ReplicaCell> held) =>
+        held.Any(static r => r.Role is ReplicaRole.Unknown or ReplicaRole.Silent or ReplicaRole.Missing) ? null
+        : held.Count(static r => r.Role == ReplicaRole.Leader);
 }

@@ -43,8 +43,9 @@ internal sealed record PartitionRow(int Number, string State, long? Bytes, IRead
 }
 
 /// <summary>One member's totals over all partitions of a group.</summary>
+/// <param name="Leads">The number of partitions that it leads, or null if one of its roles is unknown.</param>
 /// <param name="Lag">The sum of the known lags, or null if none is known.</param>
-internal sealed record MemberTotals(int Id, bool Reachable, bool Draining, int Replicas, int Leads, int Problems, long? Lag);
+internal sealed record MemberTotals(int Id, bool Reachable, bool Draining, int Replicas, int? Leads, int Problems, long? Lag);
 
 /// <summary>The settings and the health of a group.</summary>
 /// <param name="Replicas">The number of replicas that each partition should have.</param>

@@ -31,7 +31,7 @@ export const PartitionGrid = ({ grid }) => h('div', {
 const memberHeading = ({ group }, { id, reachable, draining, replicas, leads, lag }) => h('th', { key: id, scope: 'col' },
   `Member ${id}`,
   h('small', null, replicas === 0 ? 'No replicas' : count(replicas, 'replica'),
-    replicas > 0 && hasLeaders(group) && reachable && `, leads\u00a0${number(leads)}`),
+    replicas > 0 && hasLeaders(group) && leads !== undefined && `, leads\u00a0${number(leads)}`),
   lag ? h('small', { class: 'replica-note warning' }, `${number(lag)} behind`) : null,
   !reachable && h('small', { class: 'replica-note error' }, 'Unreachable'),
   draining && h('small', { class: 'replica-note accent' }, 'Draining'));

@@ -37,7 +37,7 @@ export interface MemberTotals {
   reachable: boolean;
   draining: boolean;
   replicas: number;
-  leads: number;
+  leads?: number;
   problems: number;
   lag?: number;
 }
