@@ -48,6 +48,7 @@ internal static class Examples
             "quorate backup cluster.qbak --servers 10.0.0.1:2181", "quorate backup - --user admin | gpg --encrypt -r ops > cluster.gpg",
         ],
         "quorate bench backup" => ["quorate bench backup", "quorate bench backup --entries 100000 --partitions 256"],
+        "quorate bench console" => ["quorate bench console", "quorate bench console --entries 100000 --partitions 16 --json"],
         "quorate bench import" => ["quorate bench import", "quorate bench import --nodes 100000 --members 1"],
         "quorate bench messages" => ["quorate bench messages", "quorate bench messages --clients 1000"],
         "quorate bench members" => ["quorate bench members", "quorate bench members --clients 1000"],

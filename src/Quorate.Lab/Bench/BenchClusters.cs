@@ -93,6 +93,8 @@ internal sealed class LocalBenchCluster : IBenchCluster
     /// <summary>Gets the temporary directory, which is deleted with the cluster.</summary>
     public string Folder => _cluster.Directory;
 
+    public Address Http(int index) => _cluster.Http(index);
+
     public QuorateClient Connect() => QuorateClient.Create(string.Join(',', Servers));
 
     /// <summary>Returns each member's value of a metric. Members publish metrics ten times per second.</summary>

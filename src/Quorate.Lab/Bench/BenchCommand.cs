@@ -36,7 +36,7 @@ internal static class BenchCommand
             mode, servers, conns, pipeline, seconds, size, keys, reads, root, direct, keysFile, json,
             FailoverCommand.Create(), ProtocolsCommand.Create(), ClientCommand.Create(), GroupsBenchCommand.Create(),
             MemoryCommand.Create(), MembersBench.Create(), MessagesBench.Create(), PartitionBench.Create(), ScaleCommand.Create(),
-            BackupBench.Create(),
+            BackupBench.Create(), ConsoleCommand.Create(),
             ImportBench.Create(),
         };
         var tls = new TlsFlags(command);
