@@ -28,20 +28,35 @@ function runsOf(samples, field) {
 }
 
 /**
- * Rounds the top of an axis up to a number whose half is also round.
- * @param {number} peak
+ * Creates an axis for values up to a peak: its evenly spaced labels from the top down, and the height of a value from 0 to 1.
+ * @typedef {(peak: number) => {ticks: number[], height: (value: number) => number}} Scale
  */
-function topOf(peak) {
+
+/** @type {Scale} */
+export function linear(peak) {
   const power = 10 ** Math.floor(Math.log10(Math.max(peak, 1)));
-  return power * ([1, 2, 3, 4, 6, 8].find(step => step * power >= peak) ?? 10);
+  const top = power * ([1, 2, 3, 4, 6, 8].find(step => step * power >= peak) ?? 10);
+  return { ticks: [top, top / 2, 0], height: value => value / top };
+}
+
+/**
+ * Starts at 0.1. One slow request does not flatten the rest of such a chart.
+ * @type {Scale}
+ */
+export function logarithmic(peak) {
+  const decades = Math.ceil(Math.log10(Math.max(peak, 10))) + 1;
+  return {
+    ticks: Array.from({ length: decades + 1 }, (_, index) => 10 ** (decades - 1 - index)),
+    height: value => Math.max(0, Math.log10(value) + 1) / decades,
+  };
 }
 
 /**
  * Draws series over time. The legend shows the latest values, or those under the pointer.
  * @param {{title: string, samples: Sample[], series: Series[], end: number, minutes: number, format: (value: number) => string,
- *   empty: string}} props
+ *   scale: Scale, empty: string}} props
  */
-export function Chart({ title, samples, series, end, minutes, format, empty }) {
+export function Chart({ title, samples, series, end, minutes, format, scale, empty }) {
   const [pointer, setPointer] = useState(/** @type {number | null} */ (null));
   const span = minutes * 60_000, start = end - span, at = start + (pointer ?? 1) * span;
   const shown = samples.filter(({ time }) => time >= start && time <= end);
@@ -49,7 +64,7 @@ export function Chart({ title, samples, series, end, minutes, format, empty }) {
     const runs = runsOf(shown, field), points = runs.flat(), point = points.findLast(({ time }) => time <= at && at - time <= maxStep);
     return { name, runs, peak: Math.max(0, ...points.map(({ value }) => value)), current: point && format(point.value) };
   });
-  const top = topOf(Math.max(...lines.map(line => line.peak))), hasData = lines.some(line => line.runs.length > 0);
+  const { ticks, height } = scale(Math.max(...lines.map(line => line.peak))), hasData = lines.some(line => line.runs.length > 0);
   const x = (/** @type {number} */ time) => ((time - start) / span * 100).toFixed(2);
   const text = hasData ? lines.map(({ name, current, peak }) => `${name}: ${current ?? 'no value'}, peak ${format(peak)}.`) : [empty];
   const legend = lines.map(({ name, current }, index) =>
@@ -58,12 +73,12 @@ export function Chart({ title, samples, series, end, minutes, format, empty }) {
   const onPointerMove = event => setPointer(event.offsetX / /** @type {Element} */ (event.currentTarget).clientWidth);
   return h(Card, { title, actions: legend },
     h('div', { class: 'overview-chart', role: 'img', 'aria-label': `${title}, last ${minutes} min. ${text.join(' ')}` },
-      h('div', { class: 'overview-y' }, [top, top / 2, 0].map(value => h('span', null, format(value)))),
+      h('div', { class: 'overview-y' }, ticks.map(value => h('span', null, format(value)))),
       h('div', { class: 'overview-plot', onPointerMove, onPointerLeave: () => setPointer(null) },
         h('svg', { viewBox: '0 0 100 100', preserveAspectRatio: 'none', 'aria-hidden': true },
-          h('path', { class: 'overview-grid', d: 'M0 0H100M0 50H100M0 100H100' }),
+          h('path', { class: 'overview-grid', d: ticks.map(value => `M0 ${height(value) * 100}H100`).join('') }),
           lines.map(({ runs }, index) => h('g', { class: `overview-series-${index}` }, runs.map(run => {
-            const d = `M${run.map(({ time, value }) => `${x(time)} ${(100 - value / top * 100).toFixed(1)}`).join('L')}h0.01`;
+            const d = `M${run.map(({ time, value }) => `${x(time)} ${(100 - height(value) * 100).toFixed(1)}`).join('L')}h0.01`;
             return [h('path', { class: 'overview-area', d: `${d}V100H${x(run[0].time)}` }), h('path', { class: 'overview-line', d })];
           }))),
           pointer != null && h('path', { class: 'overview-cursor', d: `M${x(at)} 0V100` })),

@@ -1,7 +1,7 @@
 import { h } from 'preact';
 import { setParams } from '../../lib/route.js';
 import { Select } from '../../ui/controls.js';
-import { Chart } from './chart.js';
+import { Chart, linear, logarithmic } from './chart.js';
 import { kindOf } from './report.js';
 
 const ranges = [['', 'Automatic'], ['1', 'Last minute'], ['5', 'Last 5 minutes'], ['15', 'Last 15 minutes']];
@@ -29,9 +29,9 @@ export function Load({ status, report: { samples, time }, minutes }) {
   if (kind === 'log' && status.members.length > 1)
     rates.unshift({ name: status.members.every(member => member.linked) ? 'Cluster' : 'Reachable', field: 'clusterRate' });
   return h('div', { class: 'columns overview-pair' },
-    h(Chart, { ...common, title: titles[kind], series: rates, format: short, empty: 'No samples yet' }),
+    h(Chart, { ...common, title: titles[kind], series: rates, format: short, scale: linear, empty: 'No samples yet' }),
     kind === 'log' && h(Chart, {
-      ...common, title: 'Latency at this member', format: latency, empty: 'No reads or writes at this member',
+      ...common, title: 'Latency at this member', format: latency, scale: logarithmic, empty: 'No reads or writes at this member',
       series: [{ name: 'p99', field: 'p99' }, { name: 'Median', field: 'p50' }],
     }));
 }
