@@ -62,6 +62,8 @@ public sealed class OverviewTests
     {
         using var cluster = new TestCluster(1);
         await cluster.StartAsync("groups=orders=2");
+        await cluster.WaitUntilAsync(async () => (await cluster.GetAsync("api/status"))["groups"]!.AsArray()
+            .Any(group => (string?)group!["condition"] == "serving"), "the group serves");
         await LoadAsync(cluster, async () =>
         {
             using var response = await cluster.Http.PutAsync(cluster.Url() + "api/maps/m/k?group=orders", new StringContent("1"));
