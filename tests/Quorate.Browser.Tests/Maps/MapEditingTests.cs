@@ -50,6 +50,23 @@ public sealed class MapEditingTests(MapCluster cluster)
     }
 
     [BrowserFact]
+    public async Task Leaving_an_edited_value_needs_confirmation()
+    {
+        await cluster.Client.GetMap<string, string>("drafts").SetAsync("a", "old");
+        await using var tab = await cluster.OpenAsync("name=drafts&key=a");
+        await tab.Field("Value").FillAsync("\"new\"");
+        string url = tab.Page.Url;
+        var declined = new TaskCompletionSource();
+        tab.Page.Dialog += async (_, question) => await (declined.TrySetResult() ? question.DismissAsync() : question.AcceptAsync());
+        await tab.Link("Queues").ClickAsync();
+        await declined.Task.WaitAsync(TimeSpan.FromSeconds(30));
+        await Expect(tab.Page).ToHaveURLAsync(url);
+        await Expect(tab.Field("Value")).ToHaveValueAsync("\"new\"");
+        await tab.Link("Queues").ClickAsync();
+        await Expect(tab.Link("Queues")).ToHaveAttributeAsync("aria-current", "page");
+    }
+
+    [BrowserFact]
     public async Task An_unknown_outcome_is_reported_until_the_value_is_seen()
     {
         await cluster.Client.GetMap<string, int>("unknown").SetAsync("k", 1);

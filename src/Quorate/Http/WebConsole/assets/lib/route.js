@@ -10,7 +10,22 @@ function read() {
 }
 
 export const route = new Store(read());
-addEventListener('hashchange', () => route.set(read()));
+
+/** Whether an editor has unsaved changes, which the user must agree to lose. */
+export const unsaved = new Store(false);
+
+/**
+ * Identifies the entry or znode of a route. Paging and searching beside its editor discard nothing.
+ * @param {ReturnType<typeof read>} route
+ */
+const subjectOf = ({ page, params: { group, name, key, path = '/' } }) => JSON.stringify([page, group, name, key, path]);
+
+addEventListener('beforeunload', event => unsaved.value && event.preventDefault());
+addEventListener('hashchange', ({ oldURL }) => {
+  const stays = unsaved.value && subjectOf(read()) !== subjectOf(route.value) && !confirm('Discard your unsaved changes?');
+  if (stays) history.pushState(null, '', oldURL);
+  else route.set(read());
+});
 
 /** @type {(path: string, query?: Query) => string} */
 export const withQuery = (path, query = {}) => {

@@ -2,6 +2,7 @@ import { h } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { ApiError, hasStatus } from '../lib/api.js';
 import { sentence } from '../lib/format.js';
+import { unsaved } from '../lib/route.js';
 import { Button } from '../ui/controls.js';
 import { confirmAction } from '../ui/dialog.js';
 import { ErrorNotice, Notice, toast, useAction } from '../ui/feedback.js';
@@ -20,6 +21,10 @@ import { ValuePreview, ValueView } from './preview.js';
 export function VersionedEditor({ current, save, noun, maxBytes, fileName, readOnly, actions }) {
   const { base, draft, setDraft, revision, isEdited, conflict, busy, error, submit, discard } = useEdit(current, save);
   const disabled = busy || !isEdited || !draft || !current;
+  useLayoutEffect(() => {
+    unsaved.set(isEdited);
+    return () => unsaved.set(false);
+  }, [isEdited]);
   /** @param {Stored} other */
   const overwrite = other => confirmAction({
     title: 'Overwrite the other change?', action: 'Overwrite', run: () => void submit(other.version),
