@@ -64,12 +64,18 @@ internal sealed partial class GossipRows
         byte[] from = [];
         for (bool more = true; more;)
         {
-            byte[] answer = await SendAsync(GossipFrame.List, from, static w => w.Int32(Page), cancellationToken, isWatching)
-                .ConfigureAwait(false);
-            var page = ReadPage(answer, out more);
+            (var page, more) = await ListPageAsync(from, Page, cancellationToken, isWatching).ConfigureAwait(false);
             foreach (var entry in page) yield return entry;
             if (page.Count > 0) from = [.. page[^1].Key, 0];
         }
+    }
+
+    /// <summary>Reads entries from a key on, with one request. A page of large entries has fewer than the limit.</summary>
+    public async Task<(List<(byte[] Key, byte[] Siblings)> Entries, bool HasMore)> ListPageAsync(
+        byte[] from, int limit, CancellationToken cancellationToken, bool isWatching = false)
+    {
+        byte[] answer = await SendAsync(GossipFrame.List, from, w => w.Int32(limit), cancellationToken, isWatching).ConfigureAwait(false);
+        return (ReadPage(answer, out bool more), more);
     }
 
     private static List<(byte[] Key, byte[] Siblings)> ReadPage(byte[] answer, out bool more)

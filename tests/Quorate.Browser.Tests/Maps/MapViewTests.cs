@@ -102,7 +102,7 @@ public sealed class MapViewTests(MapCluster cluster)
         await using var tab = await cluster.OpenAsync("");
         await tab.Field("Group").SelectOptionAsync("hints");
         await tab.Link("loads").ClickAsync();
-        await Expect(tab.Main).ToContainTextAsync("cannot show the entries of a gossip group");
+        await Expect(tab.Main).ToContainTextAsync("1 entry shown");
         await cluster.GoAsync(tab, "group=shop&name=shelves");
         await Expect(Keys(tab)).ToHaveCountAsync(1);
         await tab.Button("New entry").ClickAsync();

@@ -13,28 +13,42 @@ namespace Quorate.Http.Data;
 /// </summary>
 internal sealed class EntryApi(MemberClient member)
 {
-    public Task HandleAsync(HttpContext context)
+    public async Task HandleAsync(HttpContext context)
     {
         var path = DataPath.Of(context);
         var map = member.GroupOf(context).RowsOf(PrimitiveKind.Map, path.Name);
-        return path.Key is { } key ? DescribeAsync(context, map, key) : ListAsync(context, map);
+        try
+        {
+            await (path.Key is { } key ? DescribeAsync(context, map, key) : ListAsync(context, map)).ConfigureAwait(false);
+        }
+        catch (GossipGroupException) when (path.Key is null)
+        {
+            var group = new ConnectedGossip(member.Open(context), member.GroupOf(context).Name);
+            await GossipEntries.ListAsync(context, new GossipRows(group, PrimitiveKind.Map, path.Name)).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Gets the keys that the parameters <c>prefix</c> and <c>from</c> select.</summary>
+    public static KeyRange RangeOf(IQueryCollection query)
+    {
+        string from = query["from"].ToString();
+        return KeyRange.WithPrefix(Encoding.UTF8.GetBytes(query["prefix"].ToString()))
+            .From(Base64Url.IsValid(from) ? Base64Url.DecodeFromChars(from) : throw JsonPage.InvalidPosition());
     }
 
     private async Task ListAsync(HttpContext context, DataRows map)
     {
         var query = context.Request.Query;
-        byte[] prefix = Encoding.UTF8.GetBytes(query["prefix"].ToString()), part = Encoding.UTF8.GetBytes(query["contains"].ToString());
+        byte[] part = Encoding.UTF8.GetBytes(query["contains"].ToString());
         if (part.Length > BrowseQuery.MaxContainsBytes)
             throw new FormatException($"contains: the text has {part.Length} bytes; the limit is {BrowseQuery.MaxContainsBytes}");
-        string from = query["from"].ToString();
-        var range = KeyRange.WithPrefix(prefix).From(Base64Url.IsValid(from) ? Base64Url.DecodeFromChars(from)
-            : throw JsonPage.InvalidPosition());
+        var range = RangeOf(query);
         if (query["start"].ToString() is { Length: > 0 } start)
             range = range.From(await EncodeAsync(context, map, start).ConfigureAwait(false));
         int limit = MapApi.LimitOf(query["limit"].ToString());
         var page = await BrowsedPage.ReadAsync(map, new(range.First, range.End, part, limit, BrowseQuery.MaxWork, ValuePreview.MaxBytes))
             .ConfigureAwait(false);
-        if (prefix.Length + part.Length > 0 && page.Family.IsKnown && page.Family != KeyFamily.String)
+        if (query["prefix"].ToString().Length + part.Length > 0 && page.Family.IsKnown && page.Family != KeyFamily.String)
             throw new FormatException($"cannot search for text: the keys of {map} are of type {page.Family}; start at a key instead");
         await MapApi.SendAsync(context, json => WritePage(json, map, page)).ConfigureAwait(false);
     }
@@ -84,11 +98,16 @@ internal sealed class EntryApi(MemberClient member)
     }
 
     /// <summary>Writes the key as text only if that text encodes to the same bytes, so that it never addresses another entry.</summary>
+    public static void WriteKey(Utf8JsonWriter json, DataRows map, KeyFormat<string> keys, byte[] key)
+    {
+        bool isText = map.ReadKey(keys, key).TryGet(out string? text) && keys.BytesOf(text).AsSpan().SequenceEqual(key);
+        json.WriteString("key", isText ? text : Convert.ToHexString(key));
+        json.WriteString("keyType", isText && keys.Family.IsKnown ? keys.Family.ToString() : "bytes");
+    }
+
     private static void WriteEntry(Utf8JsonWriter json, DataRows map, KeyFormat<string> keys, BrowsedRow row)
     {
-        bool isText = map.ReadKey(keys, row.Key).TryGet(out string? text) && keys.BytesOf(text).AsSpan().SequenceEqual(row.Key);
-        json.WriteString("key", isText ? text : Convert.ToHexString(row.Key));
-        json.WriteString("keyType", isText ? keys.Family.ToString() : "bytes");
+        WriteKey(json, map, keys, row.Key);
         json.WriteString("version", EntryJson.VersionOf(row.Version));
         if (row.IsOwned) json.WriteBoolean("ephemeral", true);
         if (row.TtlMillis == 0) return;

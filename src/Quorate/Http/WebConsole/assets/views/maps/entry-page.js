@@ -10,13 +10,10 @@ import { Card, Facts, Name, PageHeader } from '../../ui/layout.js';
 import { fromBase64 } from '../../values/bytes.js';
 import { VersionedEditor } from '../../values/versioned.js';
 import { confirmDelete } from './actions.js';
-import { readEntry, writeEntry } from './requests.js';
+import { BYTES_PER_SECOND, readEntry, writeEntry } from './requests.js';
 
 /** @import { Entry, EntryId } from './requests.js' */
 /** @typedef {Entry & {bytes: Uint8Array}} LoadedEntry */
-
-/** How fast a page may download a value that keeps changing. */
-const BYTES_PER_SECOND = 100_000;
 
 /** @param {{id: EntryId, trail: Parameters<typeof PageHeader>[0]['trail']}} props */
 export function EntryPage({ id, trail }) {

@@ -15,6 +15,9 @@ import { toBlob } from '../../values/bytes.js';
 
 export const PAGE_SIZE = 50;
 
+/** How fast the polls of a page may read whole values. */
+export const BYTES_PER_SECOND = 100_000;
+
 /** The cost after which a search pauses. A request costs 1, and 1 more for every 16 partitions that it reaches. */
 const MAX_COST = 30;
 
