@@ -48,12 +48,17 @@ internal sealed partial class ConnectedClient : QuorateClient
         ConnectWait.WaitAsync(DefaultGroup.PartitionOf(Name), cancellationToken);
 
     public override Task<QuorateBackupResult> BackupAsync(
-        Stream destination, IProgress<QuorateBackupProgress>? progress = null, CancellationToken cancellationToken = default)
+        Stream destination, IProgress<QuorateBackupProgress>? progress = null, CancellationToken cancellationToken = default) =>
+        CopyAsync(destination, commit: static () => { }, progress, cancellationToken);
+
+    /// <summary>Copies the cluster in the backup format. Only a copy with a <see cref="BackupRun.Commit"/> counts as a backup.</summary>
+    public Task<QuorateBackupResult> CopyAsync(
+        Stream destination, Action? commit, IProgress<QuorateBackupProgress>? progress, CancellationToken cancellationToken)
     {
         ArgumentNullException.ThrowIfNull(destination);
         if (!destination.CanWrite) throw new ArgumentException("The stream is not writable.", nameof(destination));
         return HasEnded ? Task.FromException<QuorateBackupResult>(Closed())
-            : new BackupRun(_options, Root.Core.Servers.All, destination).RunAsync(progress, cancellationToken);
+            : new BackupRun(_options, Root.Core.Servers.All, destination) { Commit = commit }.RunAsync(progress, cancellationToken);
     }
 
     public override async ValueTask DisposeAsync()

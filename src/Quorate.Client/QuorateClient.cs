@@ -109,7 +109,8 @@ public abstract class QuorateClient : QuorateGroup, IAsyncDisposable, IDisposabl
     /// <summary>Writes a backup of the whole cluster, which keeps serving. <c>quorate restore</c> creates a new cluster from it.</summary>
     /// <remarks>
     /// The backup contains every write that was acknowledged before the call, and never part of a transaction. If the call throws, discard
-    /// what it has written. <see cref="QuorateClientOptions.OperationTimeout"/> does not apply.
+    /// what it has written. <see cref="QuorateClientOptions.OperationTimeout"/> does not apply. Once the stream is flushed, the web console
+    /// shows this backup as the last one.
     /// </remarks>
     /// <param name="destination">
     /// The stream to write to, which stays open. If it can seek and is positioned at its end, a backup that loses a member starts again.

@@ -54,7 +54,7 @@ internal sealed partial class Member
     /// <summary>Sends this member's load to its peers. It is called about once per second.</summary>
     public void Measured(in MeasuredLoad load)
     {
-        Loads.Send(load, Groups?.All ?? []);
+        Loads.Send(load, Groups?.All ?? [], Now);
         Peers?.SetLoad(load.BusyPercent);
     }
 

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Microsoft.Win32.SafeHandles;
 using Quorate.Cli.Data;
+using Quorate.Client;
 using Quorate.Commands;
 using Quorate.Runtime.Memory;
 using Quorate.Storage.FileSystem;
@@ -58,9 +59,7 @@ internal static class BackupCommand
             // A write to a full pipe cannot be canceled, so the command stops waiting for it instead.
             if (path == StandardOutput) return await client.BackupAsync(OpenStandardOutput(), progress, cancelled).WaitAsync(cancelled);
             using var file = new AtomicFile(path, writeThrough: true);
-            var result = await client.BackupAsync(file.Stream, progress, cancelled);
-            file.Commit();
-            return result;
+            return await ((ConnectedClient)client).CopyAsync(file.Stream, () => file.Commit(), progress, cancelled);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

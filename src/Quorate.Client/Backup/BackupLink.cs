@@ -30,6 +30,7 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
     public ulong ClusterId { get; private set; }
     public int Member { get; private set; }
     public string Protocol { get; private set; } = "";
+    public bool SupportsComplete { get; private set; }
 
     /// <summary>Gets the members of the cluster. An address is empty if this member does not know it.</summary>
     public List<(int Id, string Address)> Members { get; } = [];
@@ -46,6 +47,7 @@ internal sealed class BackupLink(string address) : IAsyncDisposable
         {
             (ClusterId, Member, Protocol) = (r.UInt64(), r.Byte(), r.Text());
             for (int left = r.Count(5); left > 0; left--) Members.Add((r.Byte(), r.Text()));
+            SupportsComplete = !r.AtEnd && r.Bool();
             return true;
         }, cancellationToken).ConfigureAwait(false);
         _pinging = PingAsync();

@@ -5,6 +5,8 @@ namespace Quorate.Client;
 /// <summary>Keeps one backup connection to each member that can be reached.</summary>
 internal sealed class BackupLinks(QuorateClientOptions options) : IAsyncDisposable
 {
+    private const int ReportMillis = 2_000;
+
     private readonly List<BackupLink> _links = [];
     private readonly List<QuorateException> _failures = [];
     private readonly HashSet<string> _tried = [];
@@ -28,6 +30,15 @@ internal sealed class BackupLinks(QuorateClientOptions options) : IAsyncDisposab
         if (_links.Find(link => link.ClusterId != _links[0].ClusterId) is not { } foreign) return;
         throw new QuorateException($"Cannot take a backup: {_links[0].Address} belongs to cluster {ClusterIds.Format(_links[0].ClusterId)} "
             + $"and {foreign.Address} to cluster {ClusterIds.Format(foreign.ClusterId)}. List the members of one cluster.");
+    }
+
+    /// <summary>Reports a complete backup to the members. It never throws, because the backup is valid without the report.</summary>
+    public async Task ReportCompleteAsync(TimeSpan elapsed)
+    {
+        using var timeout = new CancellationTokenSource(ReportMillis);
+        Task reports = Task.WhenAll(_links.Where(static link => link.SupportsComplete).Select(link =>
+            link.RequestAsync(BackupFrame.Complete, w => w.Int64((long)elapsed.TotalMilliseconds), static (ref _) => true, timeout.Token)));
+        await reports.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 
     public async ValueTask DisposeAsync()

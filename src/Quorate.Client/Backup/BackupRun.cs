@@ -15,6 +15,9 @@ internal sealed class BackupRun(QuorateClientOptions options, IEnumerable<string
     private bool _hasConnected;
     private int _rewinds;
 
+    /// <summary>Gets the step that makes the output final, after which the backup is reported. Without it, nothing is reported.</summary>
+    public Action? Commit { get; init; }
+
     public async Task<QuorateBackupResult> RunAsync(IProgress<QuorateBackupProgress>? progress, CancellationToken cancellationToken)
     {
         var outage = Stopwatch.StartNew();
@@ -51,10 +54,15 @@ internal sealed class BackupRun(QuorateClientOptions options, IEnumerable<string
             _hasConnected = true;
             _servers.UnionWith(links.All.Select(static link => link.Address)); // the only configured member may be the one that fails
             var started = DateTimeOffset.UtcNow;
+            var clock = Stopwatch.StartNew();
             var plan = await BackupPlan.FreezeAsync(links, cancellationToken).ConfigureAwait(false);
             // An earlier download may have failed because the data changed faster than it was read.
             var download = new BackupDownload(links, plan, writer, progress) { IsPaced = _rewinds == 0 };
-            return await download.RunAsync(started, cancellationToken).ConfigureAwait(false);
+            var result = await download.RunAsync(started, cancellationToken).ConfigureAwait(false);
+            if (Commit is null) return result;
+            Commit();
+            await links.ReportCompleteAsync(clock.Elapsed).ConfigureAwait(false);
+            return result;
         }
     }
 

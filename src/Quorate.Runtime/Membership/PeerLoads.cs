@@ -33,9 +33,15 @@ internal readonly record struct MeasuredLoad(long FreeBytes, long DiskBytes, lon
 
     public bool HasBackupFailed { get; init; }
 
+    /// <summary>Gets the sender's <see cref="NewestBackup.Millis"/>, which the event loop adds to the measurements.</summary>
+    public long ClusterBackupMillis { get; init; }
+
     /// <summary>Lists the numbers that were added to frames and flight records over time. New ones go at the end.</summary>
     public long[] OptionalNumbers() =>
-        [SlowSyncMicros, CertificateDueMillis, MemoryBytes, MemoryBudget, BackupIntervalMillis, BackupMillis, HasBackupFailed ? 1 : 0];
+    [
+        SlowSyncMicros, CertificateDueMillis, MemoryBytes, MemoryBudget, BackupIntervalMillis, BackupMillis, HasBackupFailed ? 1 : 0,
+        ClusterBackupMillis,
+    ];
 
     /// <summary>Sets the <see cref="OptionalNumbers"/>. Those that an older release did not send are 0.</summary>
     public MeasuredLoad WithOptionalNumbers(long[] numbers) => this with
@@ -43,7 +49,7 @@ internal readonly record struct MeasuredLoad(long FreeBytes, long DiskBytes, lon
         SlowSyncMicros = numbers.ElementAtOrDefault(0), CertificateDueMillis = numbers.ElementAtOrDefault(1),
         MemoryBytes = numbers.ElementAtOrDefault(2), MemoryBudget = numbers.ElementAtOrDefault(3),
         BackupIntervalMillis = numbers.ElementAtOrDefault(4), BackupMillis = numbers.ElementAtOrDefault(5),
-        HasBackupFailed = numbers.ElementAtOrDefault(6) != 0,
+        HasBackupFailed = numbers.ElementAtOrDefault(6) != 0, ClusterBackupMillis = numbers.ElementAtOrDefault(7),
     };
 }
 
@@ -70,6 +76,8 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
     private readonly long[] _committed = new long[256], _missingSince = new long[256];
 
     public ReplicaProgress Progress { get; } = new();
+
+    public NewestBackup Backup { get; } = new(began.WallMillis);
 
     /// <summary>Gets a member's latest load, or <see langword="null"/> if it has not reported any.</summary>
     public PeerLoad? Of(ReplicaId peer) => _loads[peer.Value];
@@ -101,8 +109,10 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
     }
 
     /// <summary>Sends the load to all linked peers.</summary>
-    public void Send(in MeasuredLoad measured, IReadOnlyList<Partition> partitions)
+    public void Send(in MeasuredLoad load, IReadOnlyList<Partition> partitions, Instant now)
     {
+        Backup.Record(load.BackupMillis, now.WallMillis);
+        var measured = load with { ClusterBackupMillis = Backup.Millis };
         var applied = _applied.Count == KeptReports ? _applied.Dequeue() : [];
         applied.Clear();
         applied[0] = sessions.AppliedIndex;
@@ -155,6 +165,7 @@ internal sealed class PeerLoads(Mesh mesh, SessionHost sessions, Instant began)
         string where = Encoding.UTF8.GetString(http);
         // Control characters are rejected, because the address is shown on terminals.
         var measured = new MeasuredLoad(free, disk, requests, where.Any(char.IsControl) ? "" : where).WithOptionalNumbers(optional);
+        Backup.Merge(measured.ClusterBackupMillis);
         _loads[from.Id.Value] = new PeerLoad(measured, (int)Math.Clamp(connections, 0, int.MaxValue), applied,
             Math.Max(0, committed - applied), applied < before);
         return true;

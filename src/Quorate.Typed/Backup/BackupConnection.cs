@@ -116,9 +116,23 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
             case BackupFrame.Confirm: _cut.Begin(kind, [0]); break;
             case BackupFrame.Read: Read(r.Int32()); break;
             case BackupFrame.ReadGossip: ReadGossip(r.Text(), r.UInt32(), r.Sized().ToArray()); break;
+            case BackupFrame.Complete: return HandleComplete(ref r);
             default: return false;
         }
         return r.Ok && r.AtEnd;
+    }
+
+    private bool HandleComplete(ref ByteReader r)
+    {
+        long elapsed = r.Int64(), now = member.Now.WallMillis;
+        if (r.Failed || !r.AtEnd || elapsed < 0) return false;
+        if (!MayCopyRoot) Refuse(AnswerCode.NotAllowed, ProtectedTree);
+        else
+        {
+            member.Loads.Backup.Record(now - elapsed, now);
+            Respond(static _ => { });
+        }
+        return true;
     }
 
     private bool HandleHello(ref ByteReader r)
@@ -168,6 +182,7 @@ internal sealed class BackupConnection(Member member, ClientResources shares, Ba
             response.Byte(configured.Id.Value);
             response.Text(ClientEndpoints.Of(member, [configured], IsSecure));
         }
+        response.Bool(true); // supports Complete
     }
 
     private void WriteReplicas(ByteWriter response)

@@ -25,7 +25,8 @@ internal enum BackupFrame : byte
 {
     /// <summary>
     /// Logs in and authorizes all later requests. UInt16 version; Text user; Text password. Response: UInt64 cluster; Byte member; Text
-    /// the root's protocol; Int32 count; for each member, Byte id and Text client address, which is empty if unknown.
+    /// the root's protocol; Int32 count; for each member, Byte id and Text client address, which is empty if unknown; Bool whether
+    /// the member supports <see cref="Complete"/>, which older members omit.
     /// </summary>
     Hello = 1,
 
@@ -61,4 +62,7 @@ internal enum BackupFrame : byte
     /// chunk; Sized next cursor, which is empty after the last chunk.
     /// </summary>
     ReadGossip = 8,
+
+    /// <summary>Reports that the backup is complete (backup.md §7). Int64 milliseconds since it started.</summary>
+    Complete = 9,
 }

@@ -75,7 +75,7 @@ public sealed class OverviewTests
         var charts = tab.Main.GetByRole(AriaRole.Img);
         await Expect(charts.First).ToHaveAccessibleNameAsync(new Regex("Requests per second, last 5 min.*peak [0.]*[1-9]"));
         await Expect(charts.Last).ToHaveAccessibleNameAsync(new Regex("p99: .*Median: .*peak [0.]*[1-9]"));
-        await Matches(tab.Field("Last scheduled backup"), "No schedule");
+        await Matches(tab.Field("Last backup"), "No schedule");
         await tab.CheckAppearanceAsync("overview");
 
         cluster.Kill(1);
@@ -100,7 +100,7 @@ public sealed class OverviewTests
         await File.WriteAllTextAsync(cluster.PathOf(hostile + 2), "a file in place of the directory");
         await cluster.StartAsync($"backupDirectory={cluster.PathOf(hostile)}{{id}}");
         await using var tab = await ConsoleTab.OpenAsync(cluster.Url(2));
-        var backup = tab.Field("Last scheduled backup");
+        var backup = tab.Field("Last backup");
         await Matches(backup, @"\d s agoMember 1 backs up the cluster every 60 min");
         await Matches(tab.Main, $"backup of member 2 failedThe reason: .*{Regex.Escape(hostile)}");
         await Expect(tab.Main.Locator("img")).ToHaveCountAsync(0);

@@ -41,6 +41,9 @@ public class BackupAccessTests
         if (hasAcl) ProtectRoot(stage[1]);
         var backup = new BackupClient(stage.Street.Open(host + ":1").Connect, stage[1].Address);
         stage.Street.Until(() => !backup.IsWaiting);
+        backup.Send(BackupFrame.Complete, 0, 0);
+        stage.Street.Until(() => !backup.IsWaiting);
+        Assert.Equal(isAllowed ? AnswerCode.Done : AnswerCode.NotAllowed, backup.Code);
         Assert.Equal(isAllowed ? AnswerCode.Done : AnswerCode.NotAllowed, FreezeRoot(stage, backup));
     }
 

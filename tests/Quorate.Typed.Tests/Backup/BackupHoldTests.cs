@@ -143,6 +143,8 @@ public class BackupHoldTests
         Assert.False(Confirm(Open(1)));
         Assert.True(Call(Open(1), BackupFrame.Freeze, 1, 0).IsClosed);
         Assert.True(Call(Open(1), BackupFrame.Freeze, int.MaxValue).IsClosed);
+        Assert.True(Call(Open(1), BackupFrame.Complete).IsClosed);
+        Assert.True(Call(Open(1), BackupFrame.Complete, -1, -1).IsClosed);
         Assert.True(Call(Open(1), (BackupFrame)99).IsClosed);
         Assert.True(Call(Open(1).Send(BackupFrame.Ping), BackupFrame.Ping).IsClosed);
         for (int i = 0; i < Typed.Backup.BackupFrontend.MaxConnections; i++) Assert.Equal(AnswerCode.Done, Open(3).Code);

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Quorate.Cli.Data;
 using Quorate.Cli.Recover;
 using Quorate.Cli.ZooCfg;
+using Quorate.Client;
 using Quorate.Commands;
 using Quorate.Migration.Export;
 using Quorate.Storage;
@@ -104,7 +105,7 @@ internal sealed class DirectoryExport
         await using var backup = BackupInput.Spool(Stream.Null);
         await _client.RunAsync(parsed, async client =>
         {
-            await client.BackupAsync(backup, cancellationToken: interrupted);
+            await ((ConnectedClient)client).CopyAsync(backup, commit: null, progress: null, interrupted);
             return 0;
         });
         backup.Position = 0;

@@ -36,7 +36,10 @@ internal sealed class MemberHistory
             details = details.Select(known => known.WithReports(member, before?.DetailsOf(known.Id)));
             if (member.Formed) status = MemberViews.WithQuorum(status, member.Sessions.Configuration);
         }
-        var snapshot = new StatusSnapshot(now, status, [.. details]);
+        var snapshot = new StatusSnapshot(now, status, [.. details])
+        {
+            BackupMillis = metrics is MemberMetrics ? member.Loads.Backup.Millis : 0,
+        };
         foreach (var change in StatusChanges.Between(before, snapshot)) Events.Add(change);
         if (_sampler.Take(now, RequestsOf(metrics), latencies, status) is { } sample) Samples.Add(sample);
         _latest = snapshot;

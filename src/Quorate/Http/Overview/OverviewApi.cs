@@ -12,8 +12,9 @@ namespace Quorate.Http.Overview;
 /// <param name="Time">The member's clock, in Unix milliseconds.</param>
 /// <param name="Next">The cursor for the next request.</param>
 /// <param name="MayFail">How many more members may fail; -1 if something is unavailable, and null if no quorum applies.</param>
+/// <param name="LastBackup">The start of the newest known backup, whether manual or scheduled.</param>
 internal sealed record OverviewPage(long Time, string Next, int? MayFail, bool? HasQuorum, IReadOnlyList<MemberDetails> Members,
-    IReadOnlyList<Advice> Advice, IReadOnlyList<LoadSample> Samples, IReadOnlyList<ClusterEvent> Events);
+    IReadOnlyList<Advice> Advice, IReadOnlyList<LoadSample> Samples, IReadOnlyList<ClusterEvent> Events, long? LastBackup);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(OverviewPage))]
@@ -42,7 +43,7 @@ internal sealed class OverviewApi(IServed member)
         int? spare = snapshot.SpareVoters;
         var page = new OverviewPage(BootClock.Now().WallMillis, $"{_history.Run}-{samples.Next}-{events.Next}",
             snapshot.Status.ClusterMayFail ?? spare, spare is null ? null : spare >= 0, snapshot.Members, ClusterAdvice.Of(snapshot),
-            samples.Items, events.Items);
+            samples.Items, events.Items, snapshot.BackupMillis > 0 ? snapshot.BackupMillis : null);
         byte[] json = JsonSerializer.SerializeToUtf8Bytes(page, OverviewJson.Default.OverviewPage);
         return Reply.BytesAsync(context, 200, json, "application/json");
     });

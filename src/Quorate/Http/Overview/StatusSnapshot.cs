@@ -14,6 +14,9 @@ internal sealed class StatusSnapshot(Instant at, MemberStatus status, IReadOnlyL
 
     public IReadOnlyList<MemberDetails> Members => members;
 
+    /// <summary>Gets the Unix time in milliseconds at which the newest known backup started, or 0 if none is known.</summary>
+    public long BackupMillis { get; init; }
+
     /// <summary>Gets the status as JSON, which is serialized when it is first requested.</summary>
     public byte[] Json => _json ??= JsonSerializer.SerializeToUtf8Bytes(status, ApiJson.Default.MemberStatus);
 

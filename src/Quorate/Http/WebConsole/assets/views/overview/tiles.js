@@ -57,17 +57,18 @@ function Disk({ status }) {
 
 /** @param {Props} props */
 function Backup({ report }) {
-  const title = 'Last scheduled backup', tone = report.advice.some(({ kind }) => kind.startsWith('backup')) ? 'warning' : '';
+  const title = 'Last backup', tone = report.advice.some(({ kind }) => kind.startsWith('backup')) ? 'warning' : '';
   const all = report.members.map(({ id, backup }) => ({ id, ...backup, newest: backup?.newest ?? 0 }));
   const last = all.toSorted((a, b) => b.newest - a.newest).at(0);
   const silent = all.filter(({ state }) => state === 'unknown' || state === 'starting').map(({ id }) => id);
   const doubt = silent.length > 0 ? `No report from ${silent.length > 1 ? 'members' : 'member'} ${silent.join(', ')}.` : '';
-  const [value, note] = last?.newest
-    ? [`${duration((report.time - last.newest) / 1000)} ago`,
-      `Member ${last.id} backs up the cluster every ${duration((last.intervalMs ?? 0) / 1000)}. ${doubt}`]
-    : all.some(({ state }) => state === 'failed') ? ['Failed', `No successful backup is known. ${doubt}`]
-    : doubt ? ['Unknown', doubt]
-    : all.some(({ state }) => state === 'ok') ? ['None yet', 'The first backup starts within two minutes.']
-    : ['No schedule', 'Set backupDirectory to enable one. Manual backups are not tracked.'];
+  const newest = Math.max(report.lastBackup ?? 0, last?.newest ?? 0);
+  const schedule = last?.newest ? `Member ${last.id} backs up the cluster every ${duration((last.intervalMs ?? 0) / 1000)}.`
+    : all.some(({ state }) => state === 'failed') ? 'The scheduled backup failed.'
+    : doubt ? ''
+    : all.some(({ state }) => state === 'ok') ? 'The schedule starts within two minutes.'
+    : 'No schedule (backupDirectory).';
+  const value = newest ? `${duration(Math.max(0, report.time - newest) / 1000)} ago` : doubt ? 'Unknown' : 'None known';
+  const note = [schedule, doubt, 'Members forget manual backups if all stop at once.'].filter(Boolean).join(' ');
   return h(Tile, { title, value, note, tone });
 }

@@ -4,6 +4,7 @@ export interface Report {
   next: string;
   mayFail: number | null;
   hasQuorum: boolean | null;
+  lastBackup: number | null;
   members: Details[];
   advice: Advice[];
   samples: Sample[];
