@@ -170,4 +170,17 @@ public sealed class ZnodeApiTests(ZnodeMember member) : IClassFixture<ZnodeMembe
         Assert.Throws<BadHttpRequestException>(() => limit.Admit("one more", "0", 0));
         Assert.True(limit.Admit("ann", "0", GuessLimit.PeriodMillis));
     }
+
+    [Fact]
+    public async Task A_condition_does_not_confirm_a_guess_of_a_hidden_mzxid()
+    {
+        var created = await Api.SendAsync(200, "POST", "?path=/hidden", AclOf(new Acl(14, "world", "anyone")));
+        member.Create("/hidden/child");
+        foreach (string guess in (string[])["1", $"{created["zxid"]}"])
+        {
+            await Api.SendAsync(403, "DELETE", "?path=/hidden&mzxid=" + guess);
+            await Api.SendAsync(403, "PUT", "?path=/hidden&mzxid=" + guess, Data("x"));
+        }
+        await Api.SendAsync(200, "PUT", "?path=/hidden&mzxid=any", Data("x"));
+    }
 }

@@ -40,7 +40,7 @@ internal sealed record ZnodeChange(TreeOp Operation, ZnodePath Path, Action<Data
             if (mzxid is not null && tree.Find(path.Bytes) == 0) throw ZnodeErrors.Changed(path.Text);
             int node = path.Find(tree, TreePerms.Write, identities);
             if (tree.IsComputed(node)) throw new BadHttpRequestException($"the member computes the data of {path}; it cannot be set");
-            TreeRequests.SetData(request, path.Bytes, data, dataIsNull: false, VersionAt(tree.StoredStat(node), mzxid, path));
+            TreeRequests.SetData(request, path.Bytes, data, dataIsNull: false, VersionAt(tree, path, mzxid, identities));
         });
 
     public static ZnodeChange SetAcl(ZnodePath path, AclEntry[] acl, long? czxid, int? aversion, byte[] identities) =>
@@ -56,8 +56,8 @@ internal sealed record ZnodeChange(TreeOp Operation, ZnodePath Path, Action<Data
 
     public static ZnodeChange Delete(ZnodePath path, long? mzxid, byte[] identities) => new(TreeOp.Delete, path, (tree, request) =>
     {
-        var stat = tree.StoredStat(Subtree.FindDeletable(tree, path, identities));
-        TreeRequests.Delete(request, path.Bytes, VersionAt(stat, mzxid, path));
+        Subtree.FindDeletable(tree, path, identities);
+        TreeRequests.Delete(request, path.Bytes, VersionAt(tree, path, mzxid, identities));
     });
 
     public static ZnodeChange DeleteSubtree(ZnodePath path, long? zxid, byte[] identities) => new(TreeOp.Multi, path, (tree, request) =>
@@ -69,8 +69,13 @@ internal sealed record ZnodeChange(TreeOp Operation, ZnodePath Path, Action<Data
         TreeRequests.MultiEnd(request, start, subtree.ChildrenFirst.Count);
     });
 
-    private static int VersionAt(TreeStat stat, long? mzxid, ZnodePath path) =>
-        mzxid is null ? AnyVersion : mzxid == stat.Mzxid ? stat.Version : throw ZnodeErrors.Changed(path.Text);
+    /// <summary>Converts an mzxid to a version. The comparison would confirm a guess, so it needs the permission to see the stat.</summary>
+    private static int VersionAt(DataTree tree, ZnodePath path, long? mzxid, byte[] identities)
+    {
+        if (mzxid is null) return AnyVersion;
+        var stat = tree.StoredStat(path.Find(tree, TreePerms.Read | TreePerms.Admin, identities));
+        return mzxid == stat.Mzxid ? stat.Version : throw ZnodeErrors.Changed(path.Text);
+    }
 
     /// <summary>Copies the parent's ACL only if the caller sees all of it, because the child could reveal the rest.</summary>
     private static AclEntry[] InheritedAcl(DataTree tree, int parent, byte[] identities) =>
