@@ -14,7 +14,7 @@ public sealed partial class QuorateOptions
 {
     private string _protocol = "raft", _quorums = "majority", _election = "fast", _totem = "log",
         _storage = "disk", _fourLetterWords = "", _logLevel = "info", _logFormat = "text";
-    private string? _httpChanges;
+    private string _httpChanges = "operator";
 
     /// <summary>Gets or sets this member's ID in its cluster, from 1 to 254. The default is 1.</summary>
     public int Id { get; set; } = 1;
@@ -52,12 +52,12 @@ public sealed partial class QuorateOptions
     /// <remarks>
     /// With <c>operator</c>, a caller must either send the operator key or be authorized by the application that embeds the member. The key
     /// is in the file <c>operator.key</c> in the data directory. With <c>anyone</c>, every caller that can reach the port may make changes.
-    /// The value <c>users</c> is like <c>operator</c>, but <see cref="Users"/> can also sign in with their passwords. It is the default if
-    /// there are users, unless clients need a certificate. Otherwise the default is <c>operator</c>.
+    /// The value <c>users</c> is like <c>operator</c>, but <see cref="Users"/> can also sign in with their passwords. The default is
+    /// <c>operator</c>, even if there are users.
     /// </remarks>
     public string HttpChanges
     {
-        get => _httpChanges ?? Hosting.AuthenticationSettings.DefaultHttpChanges(this);
+        get => _httpChanges;
         set => _httpChanges = SettingValues.MatchChoice(value, s_httpChanges);
     }
 

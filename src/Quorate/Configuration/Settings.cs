@@ -76,7 +76,7 @@ public static class Settings
             (o, v) => o.Http = v, o => o.Http),
         Text("httpChanges", "anyone|operator|users",
             "who may make changes over HTTP: any caller, only callers that send the key from operator.key in the data directory, or also " +
-            "users that sign in; with a users file, defaults to 'users', or to 'operator' if clients need a certificate",
+            "users that sign in; with a users file, 'quorate serve' defaults to 'users', or to 'operator' if clients need a certificate",
             (o, v) => o.HttpChanges = v, o => o.HttpChanges),
         Text("protocol", string.Join('|', QuorateOptions.Protocols), "the replication protocol; fixed when the cluster is created",
             (o, v) => o.Protocol = v, o => o.Protocol),

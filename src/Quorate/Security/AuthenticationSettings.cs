@@ -39,15 +39,19 @@ internal static class AuthenticationSettings
         options.HttpChanges == "anyone" && AnonymousAccessOf(options) == AnonymousAccess.Unrestricted;
 
     /// <summary>
-    /// Returns the default of httpChanges for a protected member. If clients need a certificate, a password alone must not be enough over
-    /// HTTP, which never asks for one.
+    /// Returns the default of httpChanges for a protected member of <c>quorate serve</c>. If clients need a certificate, a password alone
+    /// must not be enough over HTTP, which never asks for one.
     /// </summary>
     public static string DefaultHttpChanges(QuorateOptions options) => options.Users.Length == 0
         || (RequiresTls(options) && options.ClientCertificateMode == Wire.Tls.ClientCertificatePolicy.Need) ? "operator" : "users";
 
     /// <summary>Returns whether users may sign in over HTTP with their passwords.</summary>
-    public static bool AllowsHttpUsers(QuorateOptions options) =>
-        options.Users.Length > 0 && (options.HttpChanges == "users" || IsHttpOpen(options));
+    public static bool AllowsHttpUsers(QuorateOptions options) => options.Users.Length > 0 && options.HttpChanges switch
+    {
+        "users" => true,
+        "anyone" => IsHttpOpen(options) || DefaultHttpChanges(options) == "users",
+        _ => false,
+    };
 
     /// <summary>Returns whether clients on other machines can reach only the TLS client port.</summary>
     public static bool RequiresTls(QuorateOptions options) =>
@@ -102,7 +106,10 @@ internal static class AuthenticationSettings
         if (given.X509SuperUser.Length > 0 && !given.X509) yield return "x509SuperUser has no effect: set x509=true";
         if (!given.CheckAcls) yield return "checkAcls is false: every ZooKeeper client may read and change every znode";
         if (options.HttpChanges == "anyone" && !IsHttpOpen(options))
-            yield return "httpChanges=anyone has no effect with a zoo.cfg or ZooKeeper authentication: the operator's key is required";
+        {
+            yield return "httpChanges=anyone has no effect with a zoo.cfg or ZooKeeper authentication: the operator's key "
+                + (AllowsHttpUsers(options) ? "or a sign-in is required" : "is required");
+        }
     }
 
     private static string[] ListOf(string text) => text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);

@@ -125,6 +125,36 @@ public sealed class SignInRulesTests : IDisposable
     }
 
     [Theory]
+    [InlineData("X-Forwarded-For")]
+    [InlineData("Forwarded")]
+    public async Task A_local_proxy_does_not_make_plain_HTTP_confidential(string header)
+    {
+        var login = LoginOf(new() { ZooKeeper = "none", SecureClientPort = "2281", TlsClients = "none" }, action => action());
+        Assert.Equal(403, await PostAsync(login, context =>
+            (context.Connection.RemoteIpAddress, context.Request.Headers[header]) = (IPAddress.Loopback, "10.0.0.5")));
+    }
+
+    [Fact]
+    public void An_application_with_users_must_opt_in_to_their_sign_in()
+    {
+        Assert.False(AuthenticationSettings.AllowsHttpUsers(new() { Users = "u" }));
+        Assert.True(AuthenticationSettings.AllowsHttpUsers(new() { Users = "u", HttpChanges = "users" }));
+    }
+
+    [Theory]
+    [InlineData("none", true)]
+    [InlineData("need", false)]
+    public void With_a_zoo_cfg_anyone_admits_users_unless_they_need_a_certificate(string certificates, bool admits)
+    {
+        var options = new QuorateOptions
+        {
+            Users = "u", HttpChanges = "anyone", ZooKeeper = "none", SecureClientPort = "2281", TlsClients = certificates,
+            Compatibility = { DataDir = "d" },
+        };
+        Assert.Equal((false, admits), (AuthenticationSettings.IsHttpOpen(options), AuthenticationSettings.AllowsHttpUsers(options)));
+    }
+
+    [Theory]
     [InlineData("member.test", "http://member.test", "", 200)]
     [InlineData("printer.local", "http://printer.local", "", 403)]
     [InlineData("127.0.0.1", "https://proxy.test", "same-origin", 200)]
@@ -155,6 +185,7 @@ public sealed class SignInRulesTests : IDisposable
     {
         options.Users = Path.Join(_directory.Path, "users");
         File.WriteAllText(options.Users, "ann " + UserLine.SecretOf("right"));
+        options.HttpChanges = AuthenticationSettings.DefaultHttpChanges(options);
         var users = new UsersFile(options.Users, new ClientLog(null), post);
         return new LoginApi(new HttpAccess(anyone: false, Key, [], () => null), options, () => users).Route;
     }

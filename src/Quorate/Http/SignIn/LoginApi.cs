@@ -1,4 +1,3 @@
-using System.Net;
 using System.Text.Json;
 using Microsoft.AspNetCore.Http;
 using Quorate.Hosting;
@@ -100,7 +99,7 @@ internal sealed class LoginApi(HttpAccess access, QuorateOptions options, Func<U
     private static bool IsConfidential(HttpContext context) =>
         context.Request.Headers["X-Forwarded-Proto"].ToString() is { Length: > 0 } scheme
             ? scheme.StartsWith("https", StringComparison.OrdinalIgnoreCase)
-            : context.Request.IsHttps || context.Connection.RemoteIpAddress is not { } address || IPAddress.IsLoopback(address);
+            : context.Request.IsHttps || HttpAccess.IsLocal(context);
 
     private Task AcceptAsync(HttpContext context, HttpCaller caller)
     {
