@@ -74,6 +74,33 @@ public sealed class SignInPageTests
     }
 
     [BrowserFact]
+    public async Task Unsaved_text_returns_only_to_its_author_and_not_after_a_sign_out()
+    {
+        using var cluster = new TestCluster(1);
+        await cluster.StartAsync("users=" + WriteUsers(cluster.PathOf("users"), "ann read=* write=*", "bob read=* write=*"));
+        var bob = new ApiCaller(cluster, await cluster.SignInAsync("bob"));
+        await bob.ExpectAsync(200, "PUT", "maps/m/k", "[1]");
+        await using var tab = await ConsoleTab.OpenAsync(cluster.Url() + "#/maps?name=m&key=k");
+        async Task RevokeAsync() => await new ApiCaller(cluster, await tab.Page.EvaluateAsync<string>("sessionStorage['quorate:/:token']"))
+            .ExpectAsync(204, "DELETE", "login");
+        await tab.SignInAsync("ann");
+        await tab.Field("Value").FillAsync("[1, unfinished");
+        await RevokeAsync();
+        await bob.ExpectAsync(200, "PUT", "maps/m/k", "2");
+        await tab.SignInAsync("ann");
+        await Expect(tab.Field("Value")).ToHaveValueAsync("[1, unfinished");
+        await Expect(tab.Field("Current value")).ToHaveValueAsync("2");
+
+        await RevokeAsync();
+        await tab.SignInAsync("bob");
+        await Expect(tab.Field("Value")).ToHaveValueAsync("2");
+        await tab.Field("Value").FillAsync("3");
+        await tab.Button("Sign out").ClickAsync();
+        await tab.SignInAsync("bob");
+        await Expect(tab.Field("Value")).ToHaveValueAsync("2");
+    }
+
+    [BrowserFact]
     public async Task The_operator_signs_in_from_the_header_and_signs_out()
     {
         using var cluster = new TestCluster(1);
@@ -123,7 +150,8 @@ public sealed class SignInPageTests
         builder.Services.AddAuthorization().AddAuthentication().AddCookie();
         builder.Services.AddDataProtection().PersistKeysToFileSystem(new DirectoryInfo(Path.Join(directory.Path, "keys")));
         string users = WriteUsers(Path.Join(directory.Path, "users"), "ann read=* write=*");
-        builder.Services.AddQuorate(o => (o.Storage, o.ZooKeeper, o.Data, o.Users) = ("memory", "127.0.0.1:0", directory.Path, users));
+        builder.Services.AddQuorate(o =>
+            (o.Storage, o.ZooKeeper, o.Data, o.Users, o.HttpChanges) = ("memory", "127.0.0.1:0", directory.Path, users, "users"));
         await using var app = builder.Build();
         app.Use((context, next) =>
         {

@@ -18,7 +18,8 @@ export const unsaved = new Store(false);
  * Identifies the entry or znode of a route. Paging and searching beside its editor discard nothing.
  * @param {ReturnType<typeof read>} route
  */
-const subjectOf = ({ page, params: { group, name, key, path = '/' } }) => JSON.stringify([page, group, name, key, path]);
+export const subjectOf = ({ page, params: { group, name, key, keyType, path = '/' } }) =>
+  JSON.stringify([page, group, name, key, keyType, path]);
 
 addEventListener('beforeunload', event => unsaved.value && event.preventDefault());
 addEventListener('hashchange', ({ oldURL }) => {

@@ -8,6 +8,7 @@ import { useStore } from '../lib/store.js';
 import { Confirmation } from '../ui/dialog.js';
 import { Notice, Toast } from '../ui/feedback.js';
 import { PageHeader } from '../ui/layout.js';
+import { setAuthor } from '../values/kept-edit.js';
 import { Account, SignIn } from '../views/account/account.js';
 import { ConnectionNotice, ConnectionState } from './connection.js';
 import { pages } from './pages.js';
@@ -24,6 +25,7 @@ export function App() {
   /** @type {Poll<Status>} */
   const status = usePoll(signal => requestJson('api/status?cached=true', { signal, timeout: 5000 }), []);
   const identity = useIdentity();
+  useLayoutEffect(() => setAuthor(identity.data), [identity.data]);
   useLayoutEffect(() => void (document.title = `${page?.title ?? 'Page not found'} · Quorate`), [page]);
   useFocusAfterNavigation();
   return h(Fragment, null,

@@ -16,7 +16,8 @@ const formats = ['JSON', 'Text', 'Hex'];
  * Edits bytes as JSON, text or hexadecimal digits.
  * @param {object} props
  * @param {Uint8Array} props.initial
- * @param {(bytes: Uint8Array | null) => void} [props.onChange] Receives null while the input cannot be saved.
+ * @param {Draft} [props.resumed] Earlier input to start with.
+ * @param {(bytes: Uint8Array | null, draft: Draft) => void} [props.onChange] Receives null while the input cannot be saved.
  * @param {unknown} [props.revision] When this changes, the editor returns to the initial value.
  * @param {number} [props.maxBytes]
  * @param {string} [props.fileName]
@@ -24,19 +25,24 @@ const formats = ['JSON', 'Text', 'Hex'];
  * @param {boolean} [props.readOnly]
  * @param {boolean} [props.isNew] Whether the initial value is only a suggestion, whose type does not matter.
  */
-export function ValueEditor({ initial, onChange, revision, maxBytes = 1024 * 1024, fileName = 'value', label = 'Value', readOnly, isNew }) {
-  const [draft, setDraft] = useState(() => draftOf(initial)), upload = useAction(), id = useId();
+export function ValueEditor({
+  initial, resumed, onChange, revision, maxBytes = 1024 * 1024, fileName = 'value', label = 'Value', readOnly, isNew,
+}) {
+  const [draft, setDraft] = useState(() => resumed ?? draftOf(initial)), upload = useAction(), id = useId();
   const bytes = useMemo(() => bytesOf(draft), [draft]);
   const problem = useMemo(() => readOnly ? '' : problemOf(draft, maxBytes), [draft, readOnly, maxBytes]);
   const warning = useMemo(() => bytes && !problem && !isNew ? typeWarning(initial, bytes) : '', [bytes, initial, problem]);
+  const shown = useRef(revision);
   useLayoutEffect(() => {
+    if (shown.current === revision) return;
+    shown.current = revision;
     const choseHex = draft.format === 'Hex' && bytes && textDraft(bytes);
     if (problem || !bytes || !sameBytes(bytes, initial)) setDraft(choseHex ? hexDraft(initial) : draftOf(initial));
   }, [revision]);
   /** @param {Draft} next */
   const change = next => {
     setDraft(next);
-    if (!readOnly) onChange?.(problemOf(next, maxBytes) ? null : bytesOf(next));
+    if (!readOnly) onChange?.(problemOf(next, maxBytes) ? null : bytesOf(next), next);
   };
   /** @param {File} file */
   const onFile = file => upload.run(async () => {

@@ -2,12 +2,12 @@ import { h } from 'preact';
 import { useLayoutEffect, useState } from 'preact/hooks';
 import { ApiError, hasStatus } from '../lib/api.js';
 import { sentence } from '../lib/format.js';
-import { unsaved } from '../lib/route.js';
 import { Button } from '../ui/controls.js';
 import { confirmAction } from '../ui/dialog.js';
 import { ErrorNotice, Notice, toast, useAction } from '../ui/feedback.js';
 import { sameBytes } from './bytes.js';
 import { ValueEditor } from './editor.js';
+import { keepEdit, keptEdit } from './kept-edit.js';
 import { ValuePreview, ValueView } from './preview.js';
 
 /** @typedef {{bytes: Uint8Array, version: string}} Stored */
@@ -19,19 +19,22 @@ import { ValuePreview, ValueView } from './preview.js';
  *   actions?: import('preact').ComponentChildren}} props The current value is null after a deletion.
  */
 export function VersionedEditor({ current, save, noun, maxBytes, fileName, readOnly, actions }) {
-  const { base, draft, setDraft, revision, isEdited, conflict, busy, error, submit, discard } = useEdit(current, save);
+  const [resumed] = useState(keptEdit), [input, setInput] = useState(resumed?.input);
+  const { base, draft, setDraft, revision, isEdited, conflict, busy, error, submit, discard } = useEdit(current, save, resumed);
   const disabled = busy || !isEdited || !draft || !current;
-  useLayoutEffect(() => {
-    unsaved.set(isEdited);
-    return () => unsaved.set(false);
-  }, [isEdited]);
+  useLayoutEffect(() => keepEdit(isEdited ? { base, draft, input } : null));
+  /** @type {(bytes: Uint8Array | null, typed: import('./formats.js').Draft) => void} */
+  const onChange = (bytes, typed) => {
+    setDraft(bytes);
+    setInput(typed);
+  };
   /** @param {Stored} other */
   const overwrite = other => confirmAction({
     title: 'Overwrite the other change?', action: 'Overwrite', run: () => void submit(other.version),
     body: [h('p', null, 'Your value replaces this one:'), h(ValuePreview, { bytes: other.bytes })],
   });
   return h('div', { class: 'stack' },
-    h(ValueEditor, { initial: base.bytes, revision, onChange: setDraft, maxBytes, fileName, readOnly }),
+    h(ValueEditor, { initial: base.bytes, resumed: resumed?.input, revision, onChange, maxBytes, fileName, readOnly }),
     !current && h(Notice, { tone: 'warning', title: `This ${noun} no longer exists` },
       'It was deleted or has expired. You can still copy or download the value above.'),
     isEdited && error && !(hasStatus(error, 412) && (conflict || !current)) && h(SaveError, { error }),
@@ -45,10 +48,10 @@ export function VersionedEditor({ current, save, noun, maxBytes, fileName, readO
       actions));
 }
 
-/** @param {Stored | null} current @param {Save} save */
-function useEdit(current, save) {
-  const [base, setBase] = useState(current ?? { bytes: new Uint8Array(), version: '' });
-  const [draft, setDraft] = useState(/** @type {Uint8Array | null} */ (base.bytes)), [revision, setRevision] = useState(0);
+/** @param {Stored | null} current @param {Save} save @param {import('./kept-edit.js').Edit} [resumed] */
+function useEdit(current, save, resumed) {
+  const [base, setBase] = useState(resumed?.base ?? current ?? { bytes: new Uint8Array(), version: '' });
+  const [draft, setDraft] = useState(resumed ? resumed.draft : base.bytes), [revision, setRevision] = useState(0);
   const { busy, error, run } = useAction();
   // Until the next poll, the current value is one that this editor has already replaced.
   const [replaced] = useState(() => /** @type {Set<string>} */ (new Set()));

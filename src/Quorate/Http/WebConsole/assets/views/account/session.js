@@ -1,5 +1,6 @@
 import { ApiError, request, requestJson, toError, token } from '../../lib/api.js';
 import { toast } from '../../ui/feedback.js';
+import { keepEdit } from '../../values/kept-edit.js';
 
 /** @param {string} value */
 function replaceToken(value) {
@@ -22,6 +23,7 @@ export async function signIn(credentials) {
 /** Discards the token at once, so that a member that does not respond cannot keep the tab signed in. */
 export async function signOut() {
   const headers = { 'Quorate-Token': token.value };
+  keepEdit(null);
   replaceToken('');
   await request('api/login', { method: 'DELETE', headers }).then(
     () => toast('You are signed out.'),
