@@ -14,6 +14,10 @@ internal sealed class CoordinationListing(RowStore store, CoordinationQuery quer
     /// <summary>The number of consecutive rows after which a page of requests or items ends.</summary>
     public const int MaxRows = 16_384;
 
+    /// <summary>The number of searched characters after which a page ends, so that long names do not multiply its work.</summary>
+    public const int MaxSearched = 64 * MaxPrimitives;
+
+    private readonly TextSearch _search = new(query.Search);
     private readonly CoordinationPage _page = new();
 
     /// <param name="visible">The prefixes of the names that the user may see, in ascending order.</param>
@@ -106,7 +110,8 @@ internal sealed class CoordinationListing(RowStore store, CoordinationQuery quer
         {
             foreach (int row in names.FirstRows(new(kind, [], query.From, query.Max), visible))
             {
-                if (_page.Locks.Count + _page.Queues.Count == query.Max || _page.Examined == MaxPrimitives)
+                if (_page.Locks.Count + _page.Queues.Count == query.Max || _page.Examined == MaxPrimitives
+                    || _search.Searched >= MaxSearched)
                 {
                     _page.Next = RowKeys.ScopeOf(table.Key(row))[..^1].ToArray();
                     yield break;
@@ -117,7 +122,7 @@ internal sealed class CoordinationListing(RowStore store, CoordinationQuery quer
         }
     }
 
-    private bool Matches(string? text) => text?.Contains(query.Search, StringComparison.OrdinalIgnoreCase) == true;
+    private bool Matches(string? text) => text is not null && _search.Matches(text);
 
     private static LockRecord DescribeLock(Rows rows)
     {

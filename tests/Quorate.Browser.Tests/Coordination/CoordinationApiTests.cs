@@ -88,6 +88,22 @@ public sealed class CoordinationApiTests(CoordinationCluster cluster)
     }
 
     [Fact]
+    public async Task A_search_through_long_names_ends_its_page_early()
+    {
+        const int length = 256, perPage = CoordinationListing.MaxSearched / length;
+        await using var holder = cluster.Connect(new string('é', length - 4));
+        await holder.Groups.CreateAsync("long", new QuorateGroupOptions { Partitions = 1, Replicas = 1 });
+        var group = holder.GetGroup("long");
+        var grants = await Task.WhenAll(Enumerable.Range(0, perPage + 1).Select(i => group.GetLock($"é{i:d3}").AcquireAsync()));
+        var request = new CoordinationRequest(new DefaultHttpContext(), (ConnectedClient)holder);
+        var partition = await request.Sessions.PartitionOfAsync("z", "long", default);
+        var query = request.Query with { Search = new string('é', 255) + "x" };
+        Assert.Equal(perPage, (await request.ReadAsync(partition, InventoryOperation.Locks, "-", query, default)).Examined);
+        Assert.Single(await cluster.ReadAllAsync($"locks?group=long&search=É{perPage}", page => page["locks"]));
+        await Task.WhenAll(grants.Select(grant => grant.DisposeAsync().AsTask()));
+    }
+
+    [Fact]
     public async Task Parameters_are_checked_at_their_limits()
     {
         (string, int)[] cases =
@@ -100,8 +116,18 @@ public sealed class CoordinationApiTests(CoordinationCluster cluster)
         ];
         foreach (var (route, status) in cases)
             Assert.Equal((route, status), (route, (int)await cluster.SendAsync(HttpMethod.Get, "coordination/" + route)));
-        Assert.Equal(HttpStatusCode.PreconditionFailed, await cluster.SendAsync(HttpMethod.Delete, "queues/a/dead?count=100000"));
-        Assert.Equal(HttpStatusCode.BadRequest, await cluster.SendAsync(HttpMethod.Delete, "queues/a/dead?count=100001"));
+        Assert.Equal(HttpStatusCode.PreconditionFailed, await cluster.SendAsync(HttpMethod.Delete, "queues/a/dead?digest="));
+        var ids = AsyncEnumerable.Repeat(1L, QueueApi.MaxDigested);
+        Assert.Equal(QueueApi.MaxDigested, (await QueueApi.DigestAsync(ids)).Ids.Count);
+        await Assert.ThrowsAsync<FormatException>(() => QueueApi.DigestAsync(ids.Append(2)));
         Assert.Equal(HttpStatusCode.NotFound, await cluster.SendAsync(HttpMethod.Get, "queues/a/items/1"));
+    }
+
+    [Fact]
+    public async Task A_search_finds_a_client_that_is_named_like_the_HTTP_client_of_a_member()
+    {
+        await using var client = cluster.Connect("HTTP of café");
+        await client.GetCounter("namesake").AddAsync(1);
+        Assert.NotEmpty(await cluster.ReadAllAsync("clients?search=CAFÉ", page => page["clients"]));
     }
 }

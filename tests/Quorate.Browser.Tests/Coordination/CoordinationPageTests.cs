@@ -128,6 +128,8 @@ public sealed class CoordinationPageTests(CoordinationCluster cluster)
 
         await queue.DeadLetters.AddAsync("seen");
         await tab.Button("Discard all").ClickAsync();
+        await Expect(tab.Dialog).ToContainTextAsync("Discard 1 dead letter?");
+        await queue.DeadLetters.RemoveAsync((await queue.DeadLetters.ReadAllAsync().SingleAsync()).Id);
         await queue.DeadLetters.AddAsync("late");
         await tab.ChooseAsync("Discard all");
         await Expect(tab.Dialog).ToContainTextAsync("nothing was changed");
@@ -137,7 +139,7 @@ public sealed class CoordinationPageTests(CoordinationCluster cluster)
         await tab.ChooseAsync("Discard all");
         await Expect(tab.Main).ToContainTextAsync("No dead letters");
         Assert.Equal(50, await queue.CountAsync());
-        await cluster.WaitForAuditAsync("http delete", "count=2", "done");
+        await cluster.WaitForAuditAsync("http delete", "digest=", "done");
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using Quorate.Client;
 using Quorate.Http.Data;
+using Quorate.Primitives.Inventory;
 using Quorate.Wire;
 
 namespace Quorate.Http.Coordination;
@@ -26,8 +27,9 @@ internal static class ClientPages
             int count = search.Length == 0 ? max : SessionLimits.SessionsPerPage;
             var (records, hasMore) = await partition.ListAsync(lowest, count, cancellation).ConfigureAwait(false);
             var sessions = await partition.DescribeAsync(records, cancellation).ConfigureAwait(false);
+            var text = new TextSearch(search);
             var matching = records.Select(record => PositionOf(partition, record.Id)).Zip(sessions)
-                .Where(one => !IsIdleMember(one.Second) && Matches(one.Second, search));
+                .Where(one => !IsIdleMember(one.Second) && (search.Length == 0 ? !SeemsIdleHttp(one.Second) : Matches(one.Second, text)));
             return new([.. matching], hasMore ? PositionOf(partition, records[^1].Id + 1) : [], records.Count * Weight);
         }).ConfigureAwait(false);
         await request.SendAsync("clients", page, SessionJson.Write).ConfigureAwait(false);
@@ -61,12 +63,15 @@ internal static class ClientPages
     }
 
     /// <summary>Members have sessions of their own in every partition, which would bury those of applications.</summary>
-    private static bool IsIdleMember(QuorateSessionInfo session) => session.Resources.Count == 0
-        && (session.IsOwn || session.Protocol == "member" || session.ClientName.StartsWith("HTTP of ", StringComparison.Ordinal));
+    private static bool IsIdleMember(QuorateSessionInfo session) =>
+        session.Resources.Count == 0 && (session.IsOwn || session.Protocol == "member");
 
-    private static bool Matches(QuorateSessionInfo session, string search) =>
-        new[] { session.Id, session.ClientName, session.User, session.Address, session.Protocol }
-            .Any(text => text.Contains(search, StringComparison.OrdinalIgnoreCase));
+    /// <summary>Recognizes a member's HTTP client by its name. Any client can choose that name, so a search ignores this rule.</summary>
+    private static bool SeemsIdleHttp(QuorateSessionInfo session) =>
+        session.Resources.Count == 0 && session.ClientName.StartsWith("HTTP of ", StringComparison.Ordinal);
+
+    private static bool Matches(QuorateSessionInfo session, TextSearch search) =>
+        new[] { session.Id, session.ClientName, session.User, session.Address, session.Protocol }.Any(search.Matches);
 
     private static byte[] PositionOf(PartitionSessions partition, long session)
     {

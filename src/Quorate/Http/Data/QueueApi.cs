@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Security.Cryptography;
 using Microsoft.AspNetCore.Http;
 using Quorate.Client;
 
@@ -7,7 +8,7 @@ namespace Quorate.Http.Data;
 /// <summary>The HTTP API that inspects work queues and manages their dead letters (docs/managing.md).</summary>
 internal sealed class QueueApi(MemberClient member)
 {
-    private const int MaxCounted = 100_000;
+    public const int MaxDigested = 100_000;
 
     public Task HandleAsync(HttpContext context)
     {
@@ -18,12 +19,13 @@ internal sealed class QueueApi(MemberClient member)
             ("GET" or "HEAD", null) => SendDepthAsync(context, queue),
             ("GET" or "HEAD", ["items"]) => ListAsync(context, queue),
             ("GET" or "HEAD", ["items", var id]) => SendValueAsync(context, queue, IdOf(id)),
+            ("GET" or "HEAD", ["dead", "digest"]) => SendDigestAsync(context, queue),
             ("GET" or "HEAD", ["dead", var id]) => SendValueAsync(context, queue.DeadLetters, IdOf(id)),
             ("GET" or "HEAD", ["dead"]) => ListAsync(context, queue.DeadLetters),
             ("POST", ["dead", "retry"]) => RetryAllAsync(context, queue),
             ("POST", ["dead", var id, "retry"]) =>
                 ReportAsync(context, queue.RetryDeadLetterAsync(IdOf(id)), "there is no such dead letter, or a worker has taken it"),
-            ("DELETE", ["dead"]) when context.Request.Query.ContainsKey("count") => RemoveCountedAsync(context, queue),
+            ("DELETE", ["dead"]) when context.Request.Query.ContainsKey("digest") => RemoveDigestedAsync(context, queue),
             ("DELETE", ["dead"]) => RemoveAllAsync(context, queue),
             ("DELETE", ["dead", var id]) => ReportAsync(context, queue.DeadLetters.RemoveAsync(IdOf(id)), "there is no such dead letter"),
             _ => throw new FormatException("a work queue has no such route (see /api/openapi.json); encode a slash in its name as %2F"),
@@ -61,18 +63,37 @@ internal sealed class QueueApi(MemberClient member)
         await MapApi.SendAsync(context, json => json.WriteNumber("count", count)).ConfigureAwait(false);
     }
 
-    /// <summary>Removes the dead letters only if there are as many as the caller expects, and spares those that arrive later.</summary>
-    private static async Task RemoveCountedAsync(HttpContext context, QuorateWorkQueue<byte[]> queue)
+    /// <summary>Collects the ids, and computes a digest that identifies them.</summary>
+    public static async Task<(List<long> Ids, string Digest)> DigestAsync(IAsyncEnumerable<long> source)
     {
-        string text = context.Request.Query["count"].ToString();
-        if (!int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out int expected) || expected > MaxCounted)
-            throw new FormatException($"count: '{text}' is not a number from 0 to {MaxCounted}; for more, use 'quorate queue dead'");
-        var ids = await queue.DeadLetters.ReadAllAsync().Select(static item => item.Id).Take(expected + 1).ToListAsync()
-            .ConfigureAwait(false);
-        if (ids.Count != expected)
+        var ids = await source.Take(MaxDigested + 1).ToListAsync().ConfigureAwait(false);
+        if (ids.Count > MaxDigested)
+            throw new FormatException($"the queue has more than {MaxDigested} dead letters; use 'quorate queue dead remove --all'");
+        var bytes = new ByteWriter();
+        foreach (long id in ids) bytes.Int64(id);
+        return (ids, Convert.ToHexStringLower(SHA256.HashData(bytes.Written)));
+    }
+
+    private static IAsyncEnumerable<long> DeadIdsOf(QuorateWorkQueue<byte[]> queue) =>
+        queue.DeadLetters.ReadAllAsync().Select(static item => item.Id);
+
+    private static async Task SendDigestAsync(HttpContext context, QuorateWorkQueue<byte[]> queue)
+    {
+        var (ids, digest) = await DigestAsync(DeadIdsOf(queue)).ConfigureAwait(false);
+        await MapApi.SendAsync(context, json =>
         {
-            await Reply.ErrorAsync(context, 412, $"the number of dead letters is no longer {expected}, so nothing was changed")
-                .ConfigureAwait(false);
+            json.WriteNumber("count", ids.Count);
+            json.WriteString("digest", digest);
+        }).ConfigureAwait(false);
+    }
+
+    /// <summary>Removes the dead letters only if their ids are those that the caller expects, and spares those that arrive later.</summary>
+    private static async Task RemoveDigestedAsync(HttpContext context, QuorateWorkQueue<byte[]> queue)
+    {
+        var (ids, digest) = await DigestAsync(DeadIdsOf(queue)).ConfigureAwait(false);
+        if (digest != context.Request.Query["digest"].ToString())
+        {
+            await Reply.ErrorAsync(context, 412, "the dead letters are no longer the same, so nothing was changed").ConfigureAwait(false);
             return;
         }
         long count = await Batches.CountAsync(ids.ToAsyncEnumerable(), static id => id, id => queue.DeadLetters.RemoveAsync(id))

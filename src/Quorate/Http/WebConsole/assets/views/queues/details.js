@@ -19,14 +19,17 @@ const tabs = [['items', 'Items'], ['taken', 'In progress'], ['dead', 'Dead lette
 /** @param {import('../../lib/types.js').ViewProps} props */
 export function QueueDetails({ params: { group = 'default', kind = 'work-queue', name = '', show = 'items', from } }) {
   const poll = useCoordination('queue', { group, kind, name, show, from }), queue = poll.data;
+  const { busy, error, run } = useAction();
   return h(Fragment, null,
     h(PageHeader, {
       title: h(Name, { text: name }), trail: [{ label: 'Queues', href: href('queues') }],
       description: [`${kindTitle(kind)} in group `, h(Name, { text: group })],
     }, show === 'dead' && queue && [
       h(Button, { disabled: queue.deadLetters === 0, onClick: () => confirmRetryAll(queue) }, 'Retry all'),
-      h(Button, { kind: 'danger', disabled: queue.deadLetters === 0, onClick: () => confirmDiscardAll(queue) }, 'Discard all'),
+      h(Button, { kind: 'danger', disabled: busy || queue.deadLetters === 0, onClick: () => run(() => confirmDiscardAll(queue)) },
+        'Discard all'),
     ]),
+    h(ErrorNotice, { error }),
     h(Card, null, h(Facts, {
       items: [
         ['Ready', number(queue?.ready)], ['In progress or delayed', number(queue && queue.count - queue.ready)],

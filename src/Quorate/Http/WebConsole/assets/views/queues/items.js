@@ -1,6 +1,7 @@
 import { h } from 'preact';
 import { request } from '../../lib/api.js';
 import { count } from '../../lib/format.js';
+import { route } from '../../lib/route.js';
 import { confirmAction } from '../../ui/dialog.js';
 import { toast } from '../../ui/feedback.js';
 import { Name } from '../../ui/layout.js';
@@ -9,8 +10,8 @@ import { ValuePreview } from '../../values/preview.js';
 
 /** @import { Item, Queue } from '../coordination/types.js' */
 
-/** @type {(method: string, queue: Queue, key: string, expected?: number) => Promise<Response>} */
-const send = (method, { group, name }, key, expected) => request('api/queues/', { method, query: { group, name, key, count: expected } });
+/** @type {(method: string, queue: Queue, key: string, digest?: string) => Promise<Response>} */
+const send = (method, { group, name }, key, digest) => request('api/queues/', { method, query: { group, name, key, digest } });
 
 /** @type {(verb: string, response: Response) => Promise<void>} */
 const report = async (verb, response) => toast(`${verb} ${count((await response.json()).count, 'dead letter')}.`);
@@ -53,10 +54,16 @@ export const confirmRetryAll = queue => confirmAction({
 });
 
 /** @param {Queue} queue */
-export const confirmDiscardAll = queue => confirmAction({
-  title: `Discard ${count(queue.deadLetters, 'dead letter')}?`,
-  action: 'Discard all',
-  body: h('p', null, 'All dead letters of ', h(Name, { text: queue.name }),
-    ' are removed. This cannot be undone. If their number has changed by now, nothing is removed.'),
-  run: async () => report('Discarded', await send('DELETE', queue, 'dead', queue.deadLetters)),
-});
+export async function confirmDiscardAll(queue) {
+  const shown = route.value;
+  /** @type {{count: number, digest: string}} */
+  const letters = await (await send('GET', queue, 'dead/digest')).json();
+  if (route.value !== shown) return;
+  confirmAction({
+    title: `Discard ${count(letters.count, 'dead letter')}?`,
+    action: 'Discard all',
+    body: h('p', null, 'All dead letters of ', h(Name, { text: queue.name }),
+      ' are removed. This cannot be undone. If one arrives or leaves before you confirm, nothing is removed.'),
+    run: async () => report('Discarded', await send('DELETE', queue, 'dead', letters.digest)),
+  });
+}
