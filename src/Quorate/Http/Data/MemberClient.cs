@@ -43,8 +43,8 @@ internal sealed class MemberClient(QuorateMember member) : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         lock (_gate) _sweeper?.Dispose();
-        await Task.WhenAll((_client?.DisposeAsync() ?? default).AsTask(), (_userClients?.DisposeAsync() ?? default).AsTask())
-            .ConfigureAwait(false);
+        if (_client is not null) await _client.DisposeAsync().ConfigureAwait(false);
+        if (_userClients is not null) await _userClients.DisposeAsync().ConfigureAwait(false);
     }
 
     /// <summary>Replaces a wildcard listen address with the loopback address.</summary>
