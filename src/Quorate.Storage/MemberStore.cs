@@ -87,7 +87,7 @@ internal sealed partial class MemberStore : IDisposable
         var given = disk;
         disk = AtLevel(disk, options.Level);
         string root = StorePaths.Root(options);
-        CreateRoot(disk, options, root);
+        StoreRoot.Create(disk, options, root);
         var held = TakeLock(disk, root);
         try
         {
@@ -142,7 +142,7 @@ internal sealed partial class MemberStore : IDisposable
         if (options.Level == StorageLevel.Memory)
             throw new StorageRefusal("a directory cannot be prepared at storage level 'memory', because its id changes with every start");
         string root = StorePaths.Root(options);
-        CreateRoot(disk, options, root);
+        StoreRoot.Create(disk, options, root);
         using var held = TakeLock(disk, root);
         if (disk.Exists(StorePaths.Identity(root))) throw new StorageRefusal($"{options.DataDirectory} already belongs to a member");
         using var identity = OpenIdentity(disk, root, options with { Prepared = false }, source, out _);
@@ -231,23 +231,6 @@ internal sealed partial class MemberStore : IDisposable
                 && _gossipGroups?.Complete(work, _now) != true) Snapshots.Complete(work);
         }
         Mapped?.TakeCompletions();
-    }
-
-    private static void CreateRoot(IDisk disk, StorageOptions options, string root)
-    {
-        disk.CreateDirectory(root);
-        if (options.Level != StorageLevel.Disk) return;
-        // The directories on the path to the identity must be durable too. If the parent is inaccessible, that is left to the operator.
-        disk.SyncDirectory(options.DataDirectory);
-        if (Path.GetDirectoryName(Path.TrimEndingDirectorySeparator(options.DataDirectory)) is not { Length: > 0 } parent) return;
-        try
-        {
-            disk.SyncDirectory(parent);
-        }
-        catch (DiskException e) when (e.Failure is DiskFailure.Denied or DiskFailure.NotFound)
-        {
-            return;
-        }
     }
 
     /// <summary>

@@ -57,7 +57,8 @@ internal sealed class TestCluster(int count) : IDisposable
             "serve", "--id", $"{id}", "--data", PathOf($"{id}"), "--zookeeper", LocalCluster.Loopback(ClientPort(id)),
             "--http", HttpAddress(id), "--until-input-ends",
         ];
-        if (count > 1) arguments.AddRange("--members", string.Join(',', Ids.Select(i => $"{i}={LocalCluster.Loopback(_ports.Peer + i - 1)}")));
+        if (count > 1)
+            arguments.AddRange("--members", string.Join(',', Ids.Select(i => $"{i}={LocalCluster.Loopback(_ports.Peer + i - 1)}")));
         foreach (string setting in Settings) arguments.AddRange("--set", setting.Replace("{id}", $"{id}", StringComparison.Ordinal));
         _members.Add(id, Command.Start([.. arguments]));
     }

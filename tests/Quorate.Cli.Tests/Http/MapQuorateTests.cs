@@ -69,10 +69,14 @@ public class MapQuorateTests
                 Assert.Equal(200, await CodeAsync(client, HttpMethod.Get, "/quorate" + path));
             Assert.Equal(404, await CodeAsync(client, HttpMethod.Get, "/quorate/nothing"));
             Assert.Equal(405, await CodeAsync(client, HttpMethod.Post, "/quorate/health"));
-            const string routes = "available routes: /api/members, /api/maps/NAME/KEY, /api/counters/NAME, /api/queues/NAME, "
-                + "/api/primitives, /api/primitives/KIND/NAME, /api/locks/NAME, /api/groups, "
-                + "/api/sessions, /api/sessions/ID, /api/break/KIND/NAME, "
-                + "/api/openapi.json, /health/safe-to-stop, /health, /health/live, /health/ready, /metrics and /api/status\n";
+            const string routes = "available routes: /api/members, /api/maps/NAME/KEY, /api/entries/NAME/KEY, /api/counters/NAME, "
+                + "/api/queues/NAME, /api/primitives, /api/primitives/KIND/NAME, /api/locks/NAME, /api/groups, "
+                + "/api/sessions, /api/sessions/ID, /api/break/KIND/NAME, /api/znodes, /api/znodes/children, "
+                + "/api/znodes/subtree, /api/znodes/identities, /api/coordination/locks, /api/coordination/lock, "
+                + "/api/coordination/queues, /api/coordination/queue, /api/coordination/clients, "
+                + "/api/coordination/client, /api/openapi.json, /health/safe-to-stop, /api/topology, "
+                + "/api/topology/partitions, /api/login, /health, /health/live, /health/ready, /metrics, /api/status and "
+                + "/api/overview\n";
             Assert.Equal(routes, await client.GetStringAsync("/quorate"));
             var aside = await SendAsync(client, HttpMethod.Get, "/quorate", ("Accept", "text/html"));
             Assert.Equal((HttpStatusCode.Redirect, "quorate/"), (aside.StatusCode, aside.Headers.Location!.OriginalString));

@@ -11,7 +11,8 @@ internal static class ConsoleAssets
     private static readonly SortedDictionary<string, byte[]> s_files = Load();
 
     /// <summary>Gets a hash of all files. It is part of their URLs, so browsers can cache them until the member is upgraded.</summary>
-    public static string Version { get; } = Convert.ToHexStringLower(SHA256.HashData([.. s_files.Values.SelectMany(SHA256.HashData)]), 0, 6);
+    public static string Version { get; } =
+        Convert.ToHexStringLower(SHA256.HashData([.. s_files.Values.SelectMany(SHA256.HashData)]), 0, 6);
 
     public static IEnumerable<string> Names => s_files.Keys;
 

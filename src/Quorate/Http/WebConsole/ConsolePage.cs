@@ -14,8 +14,8 @@ internal sealed class ConsolePage(IReadOnlyList<HttpRoute> routes)
     /// <summary>Returns a line that lists the GET routes of the API.</summary>
     public static string ListRoutes(IEnumerable<HttpRoute> routes)
     {
-        string[] paths =
-            [.. routes.Where(r => r.Path != "/" && r.Folder != "/console/" && r.Methods.Contains(HttpMethods.Get)).Select(r => r.DisplayPath)];
+        var api = routes.Where(r => r.Path != "/" && r.Folder != "/console/");
+        string[] paths = [.. api.Where(r => r.Methods.Contains(HttpMethods.Get)).Select(r => r.DisplayPath)];
         return $"available routes: {string.Join(", ", paths[..^1])} and {paths[^1]}\n";
     }
 
@@ -51,7 +51,8 @@ internal sealed class ConsolePage(IReadOnlyList<HttpRoute> routes)
             .Replace("{{assets}}", assets).Replace("{{imports}}", imports).Replace("{{styles}}", string.Join('\n', styles))
             .Replace("{{hasData}}", routes.Any(static route => route.Path == "/api/primitives") ? "true" : "false");
         string importsHash = Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(imports)));
-        string policy = $"default-src 'none'; connect-src 'self'; img-src 'self'; style-src 'self'; script-src 'self' 'sha256-{importsHash}'; "
+        string policy = "default-src 'none'; connect-src 'self'; img-src 'self'; style-src 'self'; "
+            + $"script-src 'self' 'sha256-{importsHash}'; "
             + "base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
         return (Encoding.UTF8.GetBytes(html.ToString()), policy);
     }
