@@ -49,6 +49,27 @@ public sealed class ZnodeViewTests(ZnodeMember member) : IClassFixture<ZnodeMemb
     }
 
     [BrowserFact]
+    public async Task A_subtree_is_not_deleted_if_its_root_changed_before_it_was_counted()
+    {
+        member.Create("/counted", "shown");
+        member.Create("/counted/child");
+        await using var tab = await OpenAsync("/counted");
+        await Expect(tab.Field("Value")).ToHaveValueAsync("shown");
+        await tab.Page.RouteAsync(static url => url.Contains("/subtree", StringComparison.Ordinal), route =>
+        {
+            member.Delete("/counted/child");
+            member.Delete("/counted");
+            member.Create("/counted", "unseen");
+            member.Create("/counted/child");
+            return route.ContinueAsync();
+        }, new() { Times = 1 });
+        await tab.Button("Delete").ClickAsync();
+        await tab.ChooseAsync("Delete 2 znodes");
+        await Expect(tab.Dialog).ToContainTextAsync("Another client has changed /counted");
+        Assert.Equal("unseen", member.Read("/counted"));
+    }
+
+    [BrowserFact]
     public async Task A_subtree_is_created_exported_deleted_and_loaded_again()
     {
         member.Create("/app", """{"replicas": 3}""", [.. Acl.Open, new(1, "ip", "10.0.0.0/8")]);

@@ -27,12 +27,23 @@ export async function askToDelete(path, znode) {
       znode?.type === 'ephemeral' && ' The znode is ephemeral: if it represents a lock, its owner may not notice the loss.'),
     action: subtree ? `Delete ${total}` : 'Delete',
     run: async () => {
+      if (znode) await requireUnchanged(znode);
       if (subtree) await send('/subtree', { method: 'DELETE', query: { path, zxid: subtree.zxid } });
       else await send('', { method: 'DELETE', query: { path, mzxid: znode?.stat.mzxid ?? 'any' } });
       toast(`Deleted ${total}.`);
       navigate('znodes', { path: parentPath(path) });
     },
   });
+}
+
+/**
+ * Checks what the conditions of a delete do not cover: the ACL, and a change before the subtree was counted.
+ * @param {Znode} shown
+ */
+async function requireUnchanged({ path, stat }) {
+  const now = (await send('', { query: { path, known: stat.mzxid } })).stat;
+  if (now.mzxid !== stat.mzxid || now.aversion !== stat.aversion)
+    throw new Error(`Another client has changed ${path}. Cancel, and review the znode before you delete it.`);
 }
 
 /**
