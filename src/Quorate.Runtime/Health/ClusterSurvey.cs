@@ -75,7 +75,7 @@ internal sealed class ClusterSurvey(Member member)
         if (m.Id != Self && !member.Mesh.IsUp(m.Id)) return ReplicaCondition.Unreachable;
         ulong directory = m.Id == Self ? member.Store.Identity.Directory : member.Linked.DirectoryOf(m.Id);
         if (!m.Voter || m.Directory != directory || member.StaleDirectories.IsOlder(m.Id)) return ReplicaCondition.WithoutVote;
-        return m.Id != Self && member.DiskSpace.IsFull(m.Id) ? ReplicaCondition.Behind : ReplicaCondition.Current;
+        return member.DiskSpace.IsFull(m.Id) ? ReplicaCondition.Behind : ReplicaCondition.Current;
     }
 
     private ReplicaCondition InGroup(ConfiguredMember m, GroupRow group, int partition)

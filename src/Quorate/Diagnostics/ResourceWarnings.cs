@@ -9,7 +9,7 @@ namespace Quorate.Hosting;
 /// <summary>Describes the disks and certificates that need attention, from what the reachable members have reported.</summary>
 internal static class ResourceWarnings
 {
-    public const string NearlyFull = "is nearly full", Slow = "is slow";
+    public const string NearlyFull = "is nearly full", Slow = "is slow", Backup = "the last scheduled backup";
 
     /// <summary>A disk with this much free space is never nearly full, however large it is.</summary>
     private const long AmpleBytes = 10_000_000_000;
@@ -24,6 +24,8 @@ internal static class ResourceWarnings
             bool isFull = member.Formed && (id == member.Options.Self ? member.Sessions.LowSpace : member.DiskSpace.IsFull(id));
             var measured = usesDisk && !isFull ? load.Measured : load.Measured with { FreeBytes = -1 }; // a full disk has its own warning
             foreach (string warning in Of(id.Value, measured, wallMillis)) yield return warning;
+            // This member's own failure is reported separately, with its reason.
+            if (measured.HasBackupFailed && id != member.Options.Self) yield return $"{Backup} of member {id.Value} failed";
         }
     }
 

@@ -124,6 +124,7 @@ public class BadPartitionTests(ITestOutputHelper? output = null)
         world.Until(() => full.Member.Groups!.All.All(static p => p.Status.Role != Role.Leader), "others lead");
         world.OthersWrite(Writes);
         Assert.True(full.Alive && full.Member.Sessions.LowSpace);
+        Assert.All(world.Members, static m => Assert.Equal(0, m.Member.Health.Survey.OfRoot().MayFail)); // the full member agrees
     }
 
     [Fact]

@@ -74,6 +74,8 @@ internal static class ClusterAdvice
         {
             var lost = s.Protocol == "pbft" ? Replace(m.Id) : new("If its disk is lost, start it with an empty data directory and the same "
                 + "settings. Remove it only if it will never return.", Command(s, $"members remove {m.Id}"));
+            if (s.Groups.Any(static g => g.Unavailable > 0))
+                steps.Add(new("Keep its data directory. It may hold the only copy of an unavailable partition (see Groups)."));
             steps.Add(lost with { IsLastResort = true });
         }
         return new Advice("missing", Warning, $"Member {m.Id} is missing", Problems, steps);

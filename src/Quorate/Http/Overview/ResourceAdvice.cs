@@ -17,7 +17,8 @@ internal static class ResourceAdvice
     public static IEnumerable<Advice> Of(StatusSnapshot snapshot) =>
     [
         .. OfDisks(snapshot.Status), .. OfMemory(snapshot),
-        .. snapshot.Status.ResourceWarnings.Select(warning => OfWarning(snapshot.Status, warning)), .. OfBackups(snapshot),
+        .. snapshot.Status.ResourceWarnings.Where(static warning => !warning.StartsWith(ResourceWarnings.Backup, StringComparison.Ordinal))
+            .Select(warning => OfWarning(snapshot.Status, warning)), .. OfBackups(snapshot),
     ];
 
     private static IEnumerable<Advice> OfDisks(MemberStatus s)
