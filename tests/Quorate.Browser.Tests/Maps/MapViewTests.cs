@@ -145,6 +145,7 @@ public sealed class MapViewTests(MapCluster cluster)
         await Expect(Keys(tab)).ToHaveTextAsync(["own", "shared"]);
         await tab.Page.GotoAsync(secured.Url() + "#/maps?name=secret");
         await Expect(tab.Main).ToContainTextAsync("Permission denied");
+        tab.Page.Dialog += static async (_, question) => await question.AcceptAsync(); // agrees to discard the refused edit
         foreach (var (name, message, value) in new[] { ("shared", "Permission denied", 1), ("own", "Saved.", 2) })
         {
             await tab.Page.GotoAsync(secured.Url() + $"#/maps?name={name}&key=k");
