@@ -9,6 +9,9 @@ namespace Quorate.Runtime;
 /// </summary>
 internal sealed class Bulkhead(int partition, MemberStore store, Mesh mesh, IFrontendFactory frontends)
 {
+    /// <summary>Gets the partition's signal. A failure raises it, so that the partition is closed in the same turn.</summary>
+    public WorkSignal Signal { get; } = new();
+
     /// <summary>Gets a short description of the first failure. Once it is set, the partition does no more work.</summary>
     public string? Failure { get; private set; }
 
@@ -24,6 +27,7 @@ internal sealed class Bulkhead(int partition, MemberStore store, Mesh mesh, IFro
         if (store.Journal.IsHalfGathered || broken is OutOfMemoryException) return false;
         frontends.OnBroken(partition, broken);
         mesh.CancelUnended();
+        Signal.Raise();
 #if MUTANTS
         if (Mutants.On(Mutant.BrokenGoesOn)) return true;
 #endif

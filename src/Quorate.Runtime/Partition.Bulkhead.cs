@@ -37,6 +37,7 @@ internal sealed partial class Partition
     public TResult Guarded<T, TResult>(T with, Func<Partition, T, TResult> act, TResult otherwise) where T : allows ref struct
     {
         if (Failure is not null) return otherwise;
+        Bulkhead?.Signal.Raise();
         try
         {
             return act(this, with);

@@ -2,6 +2,7 @@ using Quorate.Runtime.Frontends;
 using Quorate.Runtime.Replica;
 using Quorate.Runtime.Sessions;
 using Quorate.Transport;
+using Quorate.Wire;
 
 namespace Quorate.Runtime;
 
@@ -18,7 +19,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     /// </summary>
     public long GridMicros { get; init; }
 
-    /// <summary>Gets a value indicating whether the leader may skip every second heartbeat while there are no sessions.</summary>
+    /// <summary>Gets a value indicating whether the leader may skip every second heartbeat while no session has written.</summary>
     public bool MayIdle { get; init; }
 
     /// <summary>How long a new leader keeps the full heartbeat rate.</summary>
@@ -84,8 +85,19 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     private bool NeedsPoll => _needsPoll || sessions.HasNewRequests || Host!.NeedsPoll;
 
     /// <summary>
-    /// Determines whether the partition has work or a deadline. Idle partitions therefore add nothing to the cost of a turn.
+    /// Gets a value indicating whether turns may skip the partition until its <see cref="Deadlines"/>. Whatever makes this false outside
+    /// the partition's own turn must raise its signal.
     /// </summary>
+    public bool OnlyWaits => !NeedsPoll && Failure is null && Host is { IsWriting: false, Held: false } && sessions.WindowBytes == 0
+        && frontend.NextWake == Instant.Never && sessions.Machine is not IPreparingMachine { HasPrepared: true };
+
+    /// <summary>Gets the time from which a turn polls the partition, and the time at which the member must wake for it.</summary>
+    public (long Due, long Wake) Deadlines => (_due, _wake);
+
+    /// <summary>Gets or sets the memory use, or <see langword="null"/> if the partition has been active since it was measured.</summary>
+    public MemoryUse? Measured { get; set; }
+
+    /// <summary>Determines whether the partition has work or a deadline.</summary>
     /// <param name="pauseMicros">The minimum time between two turns. With many busy partitions, it makes batches larger and so cheaper per
     /// entry.</param>
     public bool IsDue(Instant now, long pauseMicros) =>
@@ -114,11 +126,11 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     }
 
     /// <summary>
-    /// Determines whether a later proof would disconnect no client (partitions.md §2). Three heartbeats still fit into an election timeout.
+    /// Determines whether heartbeats may be skipped (partitions.md §2). Three of them still fit into an election timeout.
     /// </summary>
     private bool IsIdle(Instant now)
     {
-        bool isUnused = sessions.Table.Sessions.Count == 0;
+        bool isUnused = sessions.Table.HasOnlyFewReaders;
         Mutants.Swap(Mutant.RestsWithClients, ref isUnused, true);
         return MayIdle && isUnused && IsSettled && now.Micros - sessions.LeaderSince > SettleMicros;
     }

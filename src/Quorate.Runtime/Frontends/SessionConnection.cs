@@ -174,6 +174,9 @@ internal interface ISessions
     /// </summary>
     bool TryContain(Exception broken) => false;
 
+    /// <summary>Reports that <see cref="IFrontend.NextWake"/> has become earlier outside the frontend's own poll.</summary>
+    void OnFrontendWork() { }
+
     long LastZxid { get; }
 
     int SessionCount { get; }

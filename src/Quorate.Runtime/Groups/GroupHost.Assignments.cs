@@ -152,11 +152,11 @@ internal sealed partial class GroupHost
     private void End(ReplicaAssignment assignment, string reason)
     {
         uint epoch = assignment.Epoch;
-        if (_partitions.Remove(assignment.Partition, out var partition))
+        if (Find(assignment.Partition) is { } partition)
         {
             epoch = EpochAbove(partition, assignment.Epoch);
             DisconnectClients(partition);
-            _all.Remove(partition);
+            _open.Remove(partition);
             _links.Leave(partition);
         }
         else if (_closed.Remove(assignment.Partition, out var closed))

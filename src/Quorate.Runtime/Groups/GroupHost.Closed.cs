@@ -34,14 +34,15 @@ internal sealed partial class GroupHost
 
     private void CloseBroken()
     {
-        for (int i = _all.Count - 1; i >= 0; i--)
-            if (_all[i] is { Bulkhead: { Failure: not null } bulkhead } partition) Close(partition, bulkhead);
+        bool hasBroken = false;
+        foreach (var active in _open.Active) hasBroken |= active.Failure is not null;
+        for (int i = All.Count - 1; hasBroken && i >= 0; i--)
+            if (All[i] is { Bulkhead: { Failure: not null } bulkhead } partition) Close(partition, bulkhead);
     }
 
     private void Close(Partition partition, Bulkhead bulkhead)
     {
-        _partitions.Remove(partition.Number);
-        _all.Remove(partition);
+        _open.Remove(partition);
         DisconnectClients(partition);
         _stores.StoreOf(partition.Number).Snapshots.Abandon(partition.Number);
         var assignment = FindAssignment(partition.Number)!;

@@ -25,8 +25,7 @@ internal sealed partial class GroupHost
     private readonly WindowShare _window = new();
     private readonly LinkScheduler _links;
     private Instant _now;
-    private readonly SortedDictionary<int, Partition> _partitions = [];
-    private readonly List<Partition> _all = [];
+    private readonly OpenPartitions _open = new();
 
     public GroupHost(Member member, ICatalog catalog, PartitionIO io)
     {
@@ -46,7 +45,7 @@ internal sealed partial class GroupHost
     }
 
     /// <summary>Gets the open partitions, ordered by number.</summary>
-    public IReadOnlyList<Partition> All => _all;
+    public IReadOnlyList<Partition> All => _open.All;
 
     public ICatalog Catalog => _catalog;
 
@@ -66,17 +65,10 @@ internal sealed partial class GroupHost
 
     public MemberDrains Drains { get; }
 
-    public Partition? Find(int partition)
-    {
-        int low = 0, high = _all.Count; // a binary search, because this runs for every frame
-        while (low < high)
-        {
-            int middle = (low + high) / 2;
-            if (_all[middle].Number < partition) low = middle + 1;
-            else high = middle;
-        }
-        return low < _all.Count && _all[low].Number == partition ? _all[low] : null;
-    }
+    public Partition? Find(int partition) => _open.Find(partition);
+
+    /// <inheritdoc cref="OpenPartitions.Visits"/>
+    public long Visits => _open.Visits;
 
     /// <summary>Returns whether the log and the snapshots of a partition are kept in memory.</summary>
     public bool IsInMemory(Partition partition) => _stores.HasVolatile && !_stores.SurvivesRestart(_stores.StoreOf(partition.Number));
@@ -106,7 +98,7 @@ internal sealed partial class GroupHost
     /// <summary>Checks each partition's permission to serve before any request is read (sessions.md §6.2).</summary>
     public void BeginReading(Instant now)
     {
-        if (_all.Count == 0)
+        if (All.Count == 0)
         {
             _member.Sessions.Share = null; // without partitions, the root has the whole window
             return;
@@ -117,10 +109,10 @@ internal sealed partial class GroupHost
         if (Mutants.On(Mutant.PartitionsReadUnproven)) return;
 #endif
         _servesUntil = Instant.Never;
-        foreach (var partition in _all)
+        for (int i = 0; i < All.Count; i++)
         {
-            partition.Guarded(now, static (p, now) => p.BeginReading(now), false);
-            _servesUntil = Math.Min(_servesUntil, partition.Sessions.ServesUntil);
+            All[i].Guarded(now, static (p, now) => p.BeginReading(now), false);
+            _servesUntil = Math.Min(_servesUntil, All[i].Sessions.ServesUntil);
         }
     }
 
@@ -134,7 +126,7 @@ internal sealed partial class GroupHost
         _member.Sessions.Share = _window;
         _window.Used = _window.Stalled = 0;
         CountWindow(_member.Sessions);
-        foreach (var partition in _all) CountWindow(partition.Sessions);
+        foreach (var partition in _open.Active) CountWindow(partition.Sessions);
     }
 
     private void CountWindow(SessionHost sessions)
@@ -147,13 +139,15 @@ internal sealed partial class GroupHost
     {
         _now = now;
         _stores.Poll(now);
+        if (_member.Options.CheckInvariants) _open.CheckInvariants();
+        _open.ActivateDue(now);
         CloseBroken(); // partitions that failed while input was read
         Reconcile(now);
         AnnounceDirectoryFormat();
-        Primaries.NotifyReplicas(now, _all);
+        Primaries.NotifyReplicas(now, All);
         if (_member.StaleDirectories.MayBegin)
         {
-            foreach (var partition in _all)
+            foreach (var partition in _open.Active)
                 if (partition.Host is { Held: true }) partition.Guarded(now, static (p, now) => p.Release(now));
         }
         _links.Poll();
@@ -161,15 +155,16 @@ internal sealed partial class GroupHost
         {
             // Without a disk wait, a batch becomes durable at once and may let a partition continue.
         }
-        foreach (var partition in _all)
+        foreach (var partition in _open.Active)
             if (partition.FrontendIsDue(now)) partition.Guarded(now, static (p, now) => p.Frontend.Poll(now));
         Gossip?.Poll(now);
-        Losses.Poll(now, _all);
-        _planner.Poll(now, _all);
+        Losses.Poll(now, All);
+        _planner.Poll(now, All);
         Primaries.Poll(now);
-        _transactions.Poll(now, _all);
+        _transactions.Poll(now, _open);
         CloseBroken();
         _client.Poll(now);
+        _open.ParkIdle();
     }
 
     /// <summary>Announces that the directory's format includes groups. The first group waits for this.</summary>
@@ -199,7 +194,7 @@ internal sealed partial class GroupHost
     {
         int count = 0, writing = 0;
         long pause = PauseMicros;
-        foreach (var partition in _all)
+        foreach (var partition in _open.Active)
         {
             if (!partition.IsDue(now, pause)) continue;
             count++;
@@ -227,21 +222,19 @@ internal sealed partial class GroupHost
             long wake = Math.Min(Math.Min(_client.NextWake, _planner.NextWake), Math.Min(Primaries.NextWake, _reconcileAt));
             wake = Math.Min(wake, Math.Min(_stores.NextWake, _transactions.NextWake));
             if (Gossip is not null) wake = Math.Min(wake, Gossip.NextWake);
-            long pause = PauseMicros;
-            foreach (var partition in _all) wake = Math.Min(wake, partition.NextWake(pause));
-            return wake;
+            return Math.Min(wake, _open.NextWake(PauseMicros));
         }
     }
 
     public void OnLinkUp(Instant now, ReplicaId peer, ulong directory, ulong run)
     {
-        foreach (var partition in _all)
+        foreach (var partition in All)
             partition.Guarded((now, peer, directory, run), static (p, link) => p.OnLinkUp(link.now, link.peer, link.directory, link.run));
     }
 
     public void OnLinkDown(Instant now, ReplicaId peer)
     {
-        foreach (var partition in _all) partition.Guarded((now, peer), static (p, link) => p.OnLinkDown(link.now, link.peer));
+        foreach (var partition in All) partition.Guarded((now, peer), static (p, link) => p.OnLinkDown(link.now, link.peer));
         Primaries.OnLinkDown(peer);
         Losses.OnLinkDown(peer);
     }
@@ -266,16 +259,16 @@ internal sealed partial class GroupHost
     public void Retire(Instant now)
     {
         Gossip?.Retire();
-        foreach (var partition in _all) partition.Guarded(now, static (p, now) => p.Host!.Notify(now, new Retire()));
+        foreach (var partition in All) partition.Guarded(now, static (p, now) => p.Host!.Notify(now, new Retire()));
     }
 
     /// <summary>Gets a value indicating whether this member leads a partition that another member could lead.</summary>
-    public bool LeadsOthers => _all.Exists(static p => p.Status.Role == Role.Leader && p.Sessions.Configuration.VoterCount > 1);
+    public bool LeadsOthers => All.Any(static p => p.Status.Role == Role.Leader && p.Sessions.Configuration.VoterCount > 1);
 
     public void Stop()
     {
         Gossip?.Stop();
-        foreach (var partition in _all) DisconnectClients(partition);
+        foreach (var partition in All) DisconnectClients(partition);
         _stores.Close();
     }
 
@@ -337,8 +330,9 @@ internal sealed partial class GroupHost
         ulong directory = store.DirectoryOf(assignment.Partition);
         var sessions = new SessionHost(options.Self, directory, store.Identity.Run, settings, machine, frames, _io.Seed, notes)
         {
-            Share = _window, Time = _member.Sessions.Time, Bulkhead = bulkhead,
+            Share = _window, Time = _member.Sessions.Time, Bulkhead = bulkhead, Signal = bulkhead.Signal,
         };
+        store.Journal.Partition(assignment.Partition).Signal = bulkhead.Signal;
         sessions.Table.SetFirstEpoch(assignment.Epoch);
         (machine as IIdIssuingMachine)?.SetFirstEpoch(assignment.Epoch);
         var frontend = _io.Frontends.CreatePartitionFrontend(machine, sessions, _member, assignment.Partition, assignment.Keys);
@@ -364,9 +358,7 @@ internal sealed partial class GroupHost
         Span<byte> seed = stackalloc byte[8];
         _io.Seed.Fill(seed);
         partition.Begin(now, host, BitConverter.ToUInt64(seed), assignment.Formed);
-        _partitions.Add(assignment.Partition, partition);
-        _all.Clear();
-        _all.AddRange(_partitions.Values);
-        foreach (var each in _all) each.Host!.BufferBytes = _member.PartitionLimits.BufferBytes(_all.Count);
+        _open.Add(partition);
+        foreach (var each in All) each.Host!.BufferBytes = _member.PartitionLimits.BufferBytes(All.Count);
     }
 }

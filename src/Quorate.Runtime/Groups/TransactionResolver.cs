@@ -46,16 +46,13 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
         }
     }
 
-    public void Poll(Instant now, IReadOnlyList<Partition> here)
+    public void Poll(Instant now, OpenPartitions here)
     {
-        if (now.Micros >= _next) Check(now, here);
+        if (now.Micros >= _next) Check(now, here.All);
         _hasPrepared = false;
-        for (int i = 0; i < here.Count; i++)
-        {
-            _hasPrepared |= MachineOf(here[i]).HasPrepared;
-            if (_led.Count > 0 && _led.TryGetValue(here[i].Number, out var led))
-                here[i].Guarded((led.Client, now), static (_, say) => say.Client.Poll(say.now));
-        }
+        foreach (var partition in here.Active) _hasPrepared |= MachineOf(partition).HasPrepared;
+        if (_led.Count == 0) return; // enumerating allocates
+        foreach (var (number, led) in _led) here.Find(number)?.Guarded((led.Client, now), static (_, call) => call.Client.Poll(call.now));
     }
 
     private void Check(Instant now, IReadOnlyList<Partition> here)

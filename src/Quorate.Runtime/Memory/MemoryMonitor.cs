@@ -130,7 +130,7 @@ internal sealed class MemoryMonitor(Member member)
         var use = Measure(member.Sessions, member.Host!, member.Store.Journal.IsInMemory) + new MemoryUse(logs, logs, 0);
         if (member.Groups is not { } groups) return use;
         for (int i = 0; i < groups.All.Count; i++)
-            use += Measure(groups.All[i].Sessions, groups.All[i].Host!, groups.IsInMemory(groups.All[i]));
+            use += groups.All[i].Measured ??= Measure(groups.All[i].Sessions, groups.All[i].Host!, groups.IsInMemory(groups.All[i]));
         return groups.Gossip is { } gossip ? use + gossip.Memory : use;
     }
 

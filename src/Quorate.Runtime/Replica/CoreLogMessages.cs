@@ -65,4 +65,13 @@ internal static class CoreLogMessages
         int names = rest.EndsWith(": who, view, slot", StringComparison.Ordinal) ? rest.LastIndexOf(':') : rest.Length;
         return rest[..names];
     }
+
+    public static void LogDamageChange(IEventLog eventLog, int before, in ReplicaStatus status)
+    {
+        if (status.Marked == 0)
+            eventLog.Log(LogEvent.Mended, 1, $"no damaged entries remain (there were {before}): this member may become leader again");
+        else if (before == 0)
+            eventLog.Log(LogEvent.Damage, 2, $"damaged entries: {status.Marked}, the highest is entry {status.MarkedHighest}. Until a "
+                + "leader has repaired them, this member does not become leader, and votes only for members that have these entries");
+    }
 }

@@ -136,7 +136,11 @@ internal partial class ReplicaHost
     public bool NeedsPoll
     {
         get => _needsPoll || _log.Durable > _durable || _log.WantedFirst != 0;
-        set => _needsPoll = value;
+        set
+        {
+            _needsPoll = value;
+            _log.Signal.Raise();
+        }
     }
 
     /// <summary>Gets a value indicating whether a write is not durable yet.</summary>
@@ -338,17 +342,8 @@ internal partial class ReplicaHost
     {
         int marked = Status.Marked;
         Status = _core.StatusAt(_now);
-        if (Status.Marked != marked) LogDamageChange(marked);
+        if (Status.Marked != marked) CoreLogMessages.LogDamageChange(_eventLog, marked, Status);
         if (CheckInvariants) _core.CheckInvariants();
-    }
-
-    private void LogDamageChange(int before)
-    {
-        if (Status.Marked == 0)
-            _eventLog.Log(LogEvent.Mended, 1, $"no damaged entries remain (there were {before}): this member may become leader again");
-        else if (before == 0)
-            _eventLog.Log(LogEvent.Damage, 2, $"damaged entries: {Status.Marked}, the highest is entry {Status.MarkedHighest}. Until a "
-                + "leader has repaired them, this member does not become leader, and votes only for members that have these entries");
     }
 
     /// <summary>

@@ -63,7 +63,7 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
         int timeout = r.Int32();
         ulong low = r.UInt64(), high = r.UInt64();
         var session = _table.Add(command.Member, timeout, new UInt128(high, low), OriginOf(command), SessionKeys.ReadLocks(ref r));
-        session.TouchedAt = context.ExpiryMicros;
+        (session.TouchedAt, session.HasOnlyRead) = (context.ExpiryMicros, true);
         long zxid = _table.NextZxid();
         if (mine) window.RemoveFirst();
         if (connection is not null) clients.CompleteHandshake(connection, session, zxid);
@@ -111,6 +111,7 @@ internal sealed class SessionApplier(SessionContext context, RequestWindow windo
         connection?.WriteSubmittedAt = window.FirstSubmittedAt;
         connection?.BeforeApply();
         bool isWrite = command.Kind == CommandKind.Write;
+        if (context.Mesh.Partition != 0) _table.Find(command.Session)?.HasOnlyRead = false; // the root never skips heartbeats
         long zxid = isWrite ? ApplyToMachine(command, connection is not null) : CloseSession(command.Session, connection);
         if (mine) window.RemoveFirst();
         if (connection is { IsGone: false })

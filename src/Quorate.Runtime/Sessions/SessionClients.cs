@@ -12,11 +12,20 @@ internal sealed class SessionClients(SessionContext context, RequestWindow windo
     private readonly Dictionary<long, SessionConnection> _attached = [];
     private readonly List<SessionConnection> _live = [];
     private long _lastConnection;
+    private bool _hasNewRequests;
 
     public IReadOnlyList<SessionConnection> Live => _live;
 
     /// <summary>Gets or sets a value indicating whether a client has made a request since this was last cleared.</summary>
-    public bool HasNewRequests { get; set; }
+    public bool HasNewRequests
+    {
+        get => _hasNewRequests;
+        set
+        {
+            _hasNewRequests = value;
+            context.Signal.Raise();
+        }
+    }
 
     public SessionConnection? ConnectionOf(long session) => _attached.TryGetValue(session, out var connection) ? connection : null;
 

@@ -26,6 +26,7 @@ internal sealed class SessionContext(ReplicaId self, StreamPosition origin, Sess
     public SessionTable Table { get; } = new();
     public IFrontend Frontend { get; set; } = NoFrontend.Instance;
     public TurnTime Time { get; set; } = new();
+    public WorkSignal Signal { get; set; } = new();
     public ClusterConfiguration Configuration { get; set; } = ClusterConfiguration.None;
     public long AppliedIndex { get; set; }
     public bool LowSpace { get; set; }

@@ -96,6 +96,9 @@ internal sealed class SessionHost : ISessions, IReplicaState
     /// <summary>Gets the boundary that contains failures of this partition, or null for the root.</summary>
     public Bulkhead? Bulkhead { get; init; }
 
+    /// <summary>Gets the signal that makes the member visit this partition. The root is visited in every turn.</summary>
+    public WorkSignal Signal { get => _context.Signal; init => _context.Signal = value; }
+
     /// <summary>Gets or sets the memory budget of the member, which sets this when it first measures the partition.</summary>
     public MemoryMonitor? Memory { get; set; }
 
@@ -201,6 +204,7 @@ internal sealed class SessionHost : ISessions, IReplicaState
     public SessionConnection? FindConnection(long number) => _clients.Live.FirstOrDefault(live => live.Number == number);
     public void Touch(SessionConnection connection) => _reports.Touch(connection);
     public void Gone(SessionConnection connection) => _clients.Remove(connection);
+    void ISessions.OnFrontendWork() => Signal.Raise();
     bool ISessions.TryContain(Exception broken) => Bulkhead?.TryContain(broken) == true;
 
     public long Sync(SessionConnection connection)

@@ -22,6 +22,9 @@ internal sealed class Session
     /// <summary>When this member last saw a keep-alive, on the clock of <see cref="TurnTime.TimeoutClockMicros"/>. Not replicated.</summary>
     internal long TouchedAt;
 
+    /// <summary>Whether this replica has applied the session's opening, and none of its writes. Not replicated.</summary>
+    internal bool HasOnlyRead;
+
     internal int Slot;
 }
 
@@ -40,6 +43,8 @@ internal readonly record struct SilenceVote(byte Member, long AtMillis, ulong Ru
 /// </summary>
 internal sealed class SessionTable
 {
+    internal const int FewReaders = 16;
+
     private readonly Dictionary<long, Session> _byId = [];
     private readonly List<Session> _sessions = [];
     private readonly StreamPosition[] _positions = new StreamPosition[256];
@@ -61,6 +66,9 @@ internal sealed class SessionTable
 
     /// <summary>Gets the sessions, in an order that depends on this replica's history. Sort them for display.</summary>
     public IReadOnlyList<Session> Sessions => _sessions;
+
+    /// <summary>Gets a value indicating whether there are few sessions, and none has written, so that none owns anything.</summary>
+    public bool HasOnlyFewReaders => _sessions.Count <= FewReaders && _sessions.TrueForAll(static session => session.HasOnlyRead);
 
     public Session? Find(long id) => _byId.GetValueOrDefault(id);
 

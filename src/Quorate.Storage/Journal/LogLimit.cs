@@ -37,7 +37,7 @@ internal sealed class LogLimit(Journal journal)
         if (total <= max) return;
         long share = max / logs.Count;
         foreach (var log in logs)
-            if (!log.HoldsRecords && EntriesOf(log) > share / 2) log.WantedFirst = log.Map.Last + 1 - share / 4;
+            if (!log.HoldsRecords && EntriesOf(log) > share / 2) Shorten(log, log.Map.Last + 1 - share / 4);
     }
 
     /// <summary>Memory is released from the oldest batch on, so each log that reaches far back is shortened, however small it is.</summary>
@@ -48,13 +48,19 @@ internal sealed class LogLimit(Journal journal)
         foreach (var log in journal.Partitions)
         {
             long age = journal.BytesSince(log.OldestBatch());
-            if (age > limit / 4 * 3 && !log.HoldsRecords) log.WantedFirst = Math.Max(log.WantedFirst, log.FirstWithin(limit / 4));
+            if (age > limit / 4 * 3 && !log.HoldsRecords) Shorten(log, Math.Max(log.WantedFirst, log.FirstWithin(limit / 4)));
             if (age > limit) stuckBytes += log.LiveBytes + EntriesOf(log) * MinEntryBytes;
         }
         if (stuckBytes == 0) return;
         // A log without a quorum cannot be shortened. It is copied to the head when that releases more than it takes.
         foreach (var log in journal.Partitions)
             if (journal.BytesSince(log.OldestBatch()) > limit + 2 * stuckBytes) log.Move(journal.DurableNumber);
+    }
+
+    private static void Shorten(PartitionLog log, long first)
+    {
+        log.WantedFirst = first;
+        log.Signal.Raise();
     }
 
     private static long EntriesOf(PartitionLog log) => log.Map.Last - log.Map.BeginIndex;

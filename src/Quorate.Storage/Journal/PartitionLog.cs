@@ -11,7 +11,7 @@ internal sealed partial class PartitionLog(Journal journal, int number) : IEntry
     private readonly PartitionFacts _facts = new(number);
     private bool _snapshotAsked;
     private bool _unordered; // positions may not rise with the index: something was put or moved
-    private long _writtenBytes, _writtenAtSnapshot;
+    private long _writtenBytes, _writtenAtSnapshot, _askedAt, _beganThen = -1;
 
     public int Number { get; } = number;
 
@@ -97,14 +97,15 @@ internal sealed partial class PartitionLog(Journal journal, int number) : IEntry
     /// <summary>Gets or sets the index at which the log should begin to save memory (§3.4). The host resets it to 0.</summary>
     public long WantedFirst { get; set; }
 
+    /// <summary>Gets or sets the signal that makes the member visit the log's host.</summary>
+    public WorkSignal Signal { get; set; } = new();
+
     /// <summary>Gets whether the journal's reads in progress, of all partitions, leave memory for another.</summary>
     public bool MayRead => _journal.BytesUnderRead < ReadsAtOnce * (long)ReadAheadBytes;
 
     public int ReadAheadBytes => _journal.Options.ReadAheadBytes;
 
     private const int ReadsAtOnce = 128;
-
-    private long _askedAt, _beganThen = -1;
 
     /// <summary>
     /// Handles a log that pins the oldest segment while others write (partitions.md §5). The first call asks it to shrink. Returns true if

@@ -129,5 +129,6 @@ internal sealed class TypedFrontend : IFrontend, IRowWatcher
     internal void RemoveLater(IEnumerable<RowWatch> watches)
     {
         foreach (var watch in watches) _watchesToRemove.Enqueue(watch);
+        _sessions.OnFrontendWork();
     }
 }

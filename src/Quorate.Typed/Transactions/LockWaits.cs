@@ -59,6 +59,7 @@ internal sealed class LockWaits(FramedConnection client, ConnectionCommands comm
         }
         if (!_isRegistered) client.Frontend.LockWaits.Add(this);
         _isRegistered = true;
+        client.Sessions.OnFrontendWork();
         Keep(entry);
     }
 

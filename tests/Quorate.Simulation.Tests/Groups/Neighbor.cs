@@ -14,8 +14,8 @@ internal sealed class Neighbor : SingleCoreClient
     private int _open, _atOnce;
     private bool _closes;
 
-    public Neighbor(SimFabric fabric, IReadOnlyList<string> servers, SimClock clock, int partition)
-        : base(fabric, clock, "client of " + partition, new ClientSettings
+    public Neighbor(SimFabric fabric, IReadOnlyList<string> servers, SimClock clock, int partition, string name = "client")
+        : base(fabric, clock, $"{name} of {partition}", new ClientSettings
         {
             Servers = servers, Name = "of " + partition, SessionTimeoutMillis = 4_000, Partition = partition,
         })
