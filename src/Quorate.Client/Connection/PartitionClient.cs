@@ -178,7 +178,7 @@ internal sealed class PartitionClient
         if (_client.HasEnded || at?.Core.IsClosed == true) return Closed(at);
         if (at is null) return Unrouted(route, reason);
         if (at.Core.LoginError is { Length: > 0 } denied) return _client.NotAllowed(denied);
-        string part = at.IsByKey ? $"partition {at.Partition} of " : "";
+        string part = at.IsByKey || route.Group?.PartitionCount > 1 ? $"partition {at.Partition} of " : "";
         return new QuorateUnavailableException(FormattableString.Invariant(
             $"No member served {part}the group \"{Group.Name}\" for {_client.SessionTimeout.TotalSeconds:0.###} s. ") +
             $"Last error: {(reason.Length > 0 ? reason : "no answer")}. A majority of the group's replicas must be running; "

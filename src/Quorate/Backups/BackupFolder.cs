@@ -31,6 +31,7 @@ internal sealed class BackupFolder(string directory, ulong cluster, int member)
     /// <summary>Creates the directory, and deletes the incomplete files that a killed process of this member left.</summary>
     public void Prepare()
     {
+        if (File.Exists(directory)) throw new IOException($"the backupDirectory {directory} is a file, not a directory");
         PrivateFiles.CreateDirectory(directory);
         foreach (string path in Directory.GetFiles(directory, $"{_prefix}*Z.qbak.*{AtomicFile.TemporarySuffix}")) File.Delete(path);
     }

@@ -105,9 +105,10 @@ internal static class ClusterSummary
         { } n => $"; {Text(n)} more may fail",
     };
 
+    /// <summary>Names the missing members, and the time since which all of them have been missing.</summary>
     private static string Missing(MemberStatus s, MemberView[] missing)
     {
-        string? since = missing.Select(m => m.Since).Where(t => t.Length > 0).Min(StringComparer.Ordinal);
+        string? since = missing.Select(m => m.Since).Where(t => t.Length > 0).Max(StringComparer.Ordinal);
         return DescribeMembers(missing) + (missing.Length == 1 ? " is missing" : " are missing")
             + (since is null ? "" : " since " + FormatTime(since, s.Time));
     }

@@ -30,9 +30,9 @@ public class ClusterSummaryTests
     {
         Is("warning", "member 3 (connection refused) is missing since 18:15:33 UTC; no further failure can be tolerated",
             Status(View(1), View(2), View(3, linked: false, "connection refused")) with { MayFail = 0 });
-        Is("warning", "members 4 and 5 are missing since 18:15:34 UTC; no further failure can be tolerated",
+        Is("warning", "members 4 and 5 are missing since 18:15:35 UTC; no further failure can be tolerated",
             Status(View(1), View(2), View(3), View(4, linked: false), View(5, linked: false)) with { MayFail = 0 });
-        Is("warning", "members 4 and 5 (no answer) are missing since 18:15:34 UTC",
+        Is("warning", "members 4 and 5 (no answer) are missing since 18:15:35 UTC",
             Status(View(1), View(2), View(3), View(4, false, "no answer"), View(5, false, "no answer")) with { MayFail = null });
         Is("warning", "member 5 is missing since 18:15:35 UTC; one more may fail",
             Status(View(1), View(2), View(3), View(4), View(5, linked: false)));
@@ -47,10 +47,10 @@ public class ClusterSummaryTests
     public void Nobody_leads()
     {
         static MemberStatus Leaderless(params MemberView[] members) => Status(members) with { Serving = false, Leader = 0 };
-        Is("error", "no leader: 2 of 3 voters must be running; member 2 (no such host) and member 3 are missing since 18:15:32 UTC",
+        Is("error", "no leader: 2 of 3 voters must be running; member 2 (no such host) and member 3 are missing since 18:15:33 UTC",
             Leaderless(View(1), View(2, linked: false, "no such host"), View(3, linked: false)) with { MayFail = -1 });
         Is("error", "no leader: an election is under way", Leaderless(View(1), View(2), View(3)));
-        Is("error", "no leader: too few voters can be reached; members 2 and 3 are missing since 18:15:32 UTC",
+        Is("error", "no leader: too few voters can be reached; members 2 and 3 are missing since 18:15:33 UTC",
             Leaderless(View(1), View(2, linked: false), View(3, linked: false)) with { MayFail = -1, VotersNeeded = null });
         Is("error", "no leader: an election is under way; 3 entries of this member's log are damaged",
             Leaderless(View(1), View(2), View(3)) with { Damaged = 3 });
