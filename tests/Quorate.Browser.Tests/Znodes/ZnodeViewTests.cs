@@ -69,6 +69,26 @@ public sealed class ZnodeViewTests(ZnodeMember member) : IClassFixture<ZnodeMemb
         Assert.Equal("unseen", member.Read("/counted"));
     }
 
+    [BrowserTheory]
+    [InlineData("/leaf", "Delete")]
+    [InlineData("/branch", "Delete 2 znodes")]
+    public async Task The_member_refuses_a_delete_if_the_ACL_changed_while_the_request_was_sent(string path, string action)
+    {
+        member.Create(path, "kept");
+        if (path == "/branch") member.Create("/branch/child");
+        await using var tab = await OpenAsync(path);
+        await Expect(tab.Field("Value")).ToHaveValueAsync("kept");
+        await tab.Page.RouteAsync(static url => url.Contains("zxid=", StringComparison.Ordinal), route =>
+        {
+            member.Session.Must(Op.SetAcl, Op.SetAclBody(path, Acl.Open, 0));
+            return route.ContinueAsync();
+        });
+        await tab.Button("Delete").ClickAsync();
+        await tab.ChooseAsync(action);
+        await Expect(tab.Dialog).ToContainTextAsync("Another client has changed " + path);
+        Assert.Equal("kept", member.Read(path));
+    }
+
     [BrowserFact]
     public async Task A_subtree_is_created_exported_deleted_and_loaded_again()
     {
@@ -106,6 +126,19 @@ public sealed class ZnodeViewTests(ZnodeMember member) : IClassFixture<ZnodeMemb
         var (code, _, error) = Command.Run("load", await export.PathAsync(), "--servers", member.Cluster.Servers);
         Assert.True(code == 0, error);
         Assert.Equal(("7", null), (member.Read("/app/sequential0000000002"), member.Read("/app/leader")));
+    }
+
+    [BrowserFact]
+    public async Task An_export_names_the_protected_znodes_before_it_omits_them()
+    {
+        member.Create("/mixed");
+        member.Create("/mixed/masked", "", [new(1, "world", "anyone"), new(31, "digest", "ann:hash")]);
+        member.Create("/mixed/unreadable", "", [new(31, "digest", "ann:hash")]);
+        await using var tab = await OpenAsync("/mixed");
+        await Expect(tab.Link("masked")).ToBeVisibleAsync();
+        await tab.Button("Export page").ClickAsync();
+        await Expect(tab.Dialog).ToContainTextAsync("will not contain masked, unreadable,");
+        await tab.Page.RunAndWaitForDownloadAsync(() => tab.ChooseAsync("Export the rest"));
     }
 
     [BrowserFact]

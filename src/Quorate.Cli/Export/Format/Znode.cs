@@ -5,19 +5,6 @@ using Quorate.ZooKeeper;
 
 namespace Quorate.Cli.Export;
 
-/// <summary>One entry of a znode's access list.</summary>
-internal readonly record struct ZnodeAcl(int Permissions, string Scheme, string Id)
-{
-    public const int All = 31;
-
-    public static ZnodeAcl Open => new(All, "world", "anyone");
-
-    public bool IsHidden => Scheme == "digest" && Id.EndsWith(":x", StringComparison.Ordinal);
-
-    /// <summary>Returns the entry as a client without the admin permission sees it.</summary>
-    public ZnodeAcl Hidden() => Scheme == "digest" ? this with { Id = Id.Split(':')[0] + ":x" } : this;
-}
-
 /// <summary>A node of the ZooKeeper tree, and its line in an export.</summary>
 internal sealed record Znode(string Path, byte[]? Data, IReadOnlyList<ZnodeAcl> Acl)
 {
@@ -62,19 +49,7 @@ internal sealed record Znode(string Path, byte[]? Data, IReadOnlyList<ZnodeAcl> 
         if (Sequence > 0) json.WriteNumber("sequence", Sequence);
         if (Owner == NodeOwner.Container) json.WriteBoolean("container", true);
         if (NodeOwner.IsTtl(Owner)) json.WriteNumber("ttlMs", NodeOwner.Ttl(Owner));
-        if (Acl is not [var only] || only != ZnodeAcl.Open)
-        {
-            json.WriteStartArray("acl");
-            foreach (var (permissions, scheme, id) in Acl)
-            {
-                json.WriteStartObject();
-                json.WriteString("scheme", scheme);
-                json.WriteString("id", id);
-                json.WriteNumber("perms", permissions);
-                json.WriteEndObject();
-            }
-            json.WriteEndArray();
-        }
+        if (Acl is not [var only] || only != ZnodeAcl.Open) ZnodeAcl.Write(json, Acl);
         file.EndLine();
     }
 

@@ -38,7 +38,8 @@ internal sealed class ZnodeApi
             new("/api/znodes/children", Read(ListAsync)),
             new("/api/znodes/acl", Write(ParseAclChange)),
             new("/api/znodes/subtree", ByMethod(Read(CountAsync), Write(static (context, _, identities) =>
-                ZnodeChange.DeleteSubtree(PathOf(context), Condition(context, "zxid"), identities)))),
+                ZnodeChange.DeleteSubtree(PathOf(context), Condition(context, "zxid"), identities)
+                    .IfUnchanged(OptionalCondition(context, "mzxid"), OptionalCondition(context, "aversion"), identities)))),
             new("/api/znodes/identities", Read(static (context, caller) => MapApi.SendAsync(context, json =>
                 json.WriteBoolean("super", Identities.Find(caller.Identities, "super"u8) is not null)))),
         ];
@@ -52,7 +53,7 @@ internal sealed class ZnodeApi
     private async Task GetAsync(HttpContext context, ZnodeCaller caller)
     {
         var path = PathOf(context);
-        long? known = Parameter(context, "known").Length == 0 ? null : Condition(context, "known");
+        long? known = OptionalCondition(context, "known");
         var view = await _queries.WhileServingAsync((frontend, _) => ZnodeView.Read(frontend.Tree, path, known, caller.Identities),
             context.RequestAborted).ConfigureAwait(false);
         await MapApi.SendAsync(context, json =>
@@ -113,7 +114,8 @@ internal sealed class ZnodeApi
         if (HttpMethods.IsPost(context.Request.Method))
             return ZnodeChange.Create(Parameter(context, "path"), Parameter(context, "mode"), body.Data ?? [], body.Acl, identities);
         var (path, mzxid) = (PathOf(context), Condition(context, "mzxid"));
-        return HttpMethods.IsDelete(context.Request.Method) ? ZnodeChange.Delete(path, mzxid, identities)
+        return HttpMethods.IsDelete(context.Request.Method)
+            ? ZnodeChange.Delete(path, mzxid, identities).IfUnchanged(mzxid: null, OptionalCondition(context, "aversion"), identities)
             : body is { Data: { } data, Acl: null } ? ZnodeChange.SetData(path, data, mzxid, identities) : throw ZnodeBody.Malformed();
     }
 
@@ -130,6 +132,9 @@ internal sealed class ZnodeApi
 
     private static string Parameter(HttpContext context, string name) => context.Request.Query[name] is { Count: <= 1 } values
         ? values.ToString() : throw new FormatException($"{name}: it must be specified only once");
+
+    private static long? OptionalCondition(HttpContext context, string name) =>
+        Parameter(context, name).Length == 0 ? null : Condition(context, name);
 
     /// <summary>Reads a required condition. Returns null for "any".</summary>
     private static long? Condition(HttpContext context, string name) => Parameter(context, name) is var text && text == "any" ? null

@@ -15,7 +15,7 @@ internal sealed record ZnodeChange(TreeOp Operation, ZnodePath Path, Action<Data
 
     private const int AnyVersion = -1, SequentialFlag = 2, ContainerFlag = 4;
 
-    public static ZnodeChange Create(string name, string mode, byte[] data, AclEntry[]? acl, byte[] identities)
+    public static ZnodeChange Create(string name, string mode, byte[] data, ZnodeAcl[]? acl, byte[] identities)
     {
         var (operation, flags) = mode switch
         {
@@ -43,7 +43,7 @@ internal sealed record ZnodeChange(TreeOp Operation, ZnodePath Path, Action<Data
             TreeRequests.SetData(request, path.Bytes, data, dataIsNull: false, VersionAt(tree, path, mzxid, identities));
         });
 
-    public static ZnodeChange SetAcl(ZnodePath path, AclEntry[] acl, long? czxid, int? aversion, byte[] identities) =>
+    public static ZnodeChange SetAcl(ZnodePath path, ZnodeAcl[] acl, long? czxid, int? aversion, byte[] identities) =>
         new(TreeOp.SetAcl, path, (tree, request) =>
         {
             // The comparison reveals a part of the stat, so it needs the permission for getACL.
@@ -69,6 +69,17 @@ internal sealed record ZnodeChange(TreeOp Operation, ZnodePath Path, Action<Data
         TreeRequests.MultiEnd(request, start, subtree.ChildrenFirst.Count);
     });
 
+    /// <summary>Adds conditions that a ZooKeeper request cannot carry. They need the permission to see the stat.</summary>
+    public ZnodeChange IfUnchanged(long? mzxid, long? aversion, byte[] identities) => mzxid is null && aversion is null ? this : this with
+    {
+        Encode = (tree, request) =>
+        {
+            Encode(tree, request);
+            var stat = tree.StoredStat(Path.Find(tree, TreePerms.Read | TreePerms.Admin, identities));
+            if ((mzxid ?? stat.Mzxid) != stat.Mzxid || (aversion ?? stat.Aversion) != stat.Aversion) throw ZnodeErrors.Changed(Path.Text);
+        },
+    };
+
     /// <summary>Converts an mzxid to a version. The comparison would confirm a guess, so it needs the permission to see the stat.</summary>
     private static int VersionAt(DataTree tree, ZnodePath path, long? mzxid, byte[] identities)
     {
@@ -78,15 +89,15 @@ internal sealed record ZnodeChange(TreeOp Operation, ZnodePath Path, Action<Data
     }
 
     /// <summary>Copies the parent's ACL only if the caller sees all of it, because the child could reveal the rest.</summary>
-    private static AclEntry[] InheritedAcl(DataTree tree, int parent, byte[] identities) =>
+    private static ZnodeAcl[] InheritedAcl(DataTree tree, int parent, byte[] identities) =>
         tree.Allows(tree.Access(parent), TreePerms.Read | TreePerms.Admin, identities)
-        && AclEntry.Read(tree, parent, identities) is var acl && !Array.Exists(acl, static entry => entry.IsMasked) ? acl
+        && ZnodeAcl.Read(tree, parent, identities) is var acl && !Array.Exists(acl, static entry => entry.IsHidden) ? acl
             : throw new BadHttpRequestException("the parent's ACL cannot be copied without the admin permission; specify an ACL", 403);
 
-    private static void WriteAcl(ByteWriter request, AclEntry[] acl)
+    private static void WriteAcl(ByteWriter request, ZnodeAcl[] acl)
     {
         TreeRequests.Acls(request, acl.Length);
-        foreach (var (scheme, id, perms) in acl)
+        foreach (var (perms, scheme, id) in acl)
             TreeRequests.Acl(request, perms, Encoding.UTF8.GetBytes(scheme), Encoding.UTF8.GetBytes(id));
     }
 }

@@ -8,7 +8,7 @@ namespace Quorate.Http.Znodes;
 /// <summary>What a caller may see of one znode. It is read on the event loop, and written as JSON on another thread.</summary>
 /// <param name="Perms">The permissions that the ACL grants to the caller.</param>
 /// <param name="Data">The data, or null if it is null, unreadable, or already known to the caller.</param>
-internal sealed record ZnodeView(TreeStat Stat, long Owner, AclEntry[] Acl, int Perms, byte[]? Data, bool IsUnchanged, bool IsComputed)
+internal sealed record ZnodeView(TreeStat Stat, long Owner, ZnodeAcl[] Acl, int Perms, byte[]? Data, bool IsUnchanged, bool IsComputed)
 {
     /// <param name="known">The mzxid whose data the caller already has.</param>
     public static ZnodeView Read(DataTree tree, ZnodePath path, long? known, byte[] identities)
@@ -19,7 +19,7 @@ internal sealed record ZnodeView(TreeStat Stat, long Owner, AclEntry[] Acl, int 
         var stat = tree.Stat(node);
         bool hasData = (perms & TreePerms.Read) != 0 && !tree.DataIsNull(node);
         bool isUnchanged = hasData && known == stat.Mzxid && !tree.IsComputed(node);
-        return new(stat, tree.OwnerOf(node), AclEntry.Read(tree, node, identities), perms,
+        return new(stat, tree.OwnerOf(node), ZnodeAcl.Read(tree, node, identities), perms,
             hasData && !isUnchanged ? tree.KeepData(node) : null, isUnchanged, tree.IsComputed(node));
     }
 
@@ -35,17 +35,8 @@ internal sealed record ZnodeView(TreeStat Stat, long Owner, AclEntry[] Acl, int 
         if (IsComputed) json.WriteBoolean("computed", true);
         json.WriteNumber("perms", Perms);
         WriteStat(json);
-        json.WriteBoolean("aclMasked", Array.Exists(Acl, static entry => entry.IsMasked));
-        json.WriteStartArray("acl");
-        foreach (var (scheme, id, perms) in Acl)
-        {
-            json.WriteStartObject();
-            json.WriteString("scheme", scheme);
-            json.WriteString("id", id);
-            json.WriteNumber("perms", perms);
-            json.WriteEndObject();
-        }
-        json.WriteEndArray();
+        json.WriteBoolean("aclMasked", Array.Exists(Acl, static entry => entry.IsHidden));
+        ZnodeAcl.Write(json, Acl);
     }
 
     private void WriteStat(Utf8JsonWriter json)

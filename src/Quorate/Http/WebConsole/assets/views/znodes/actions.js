@@ -27,24 +27,15 @@ export async function askToDelete(path, znode) {
       znode?.type === 'ephemeral' && ' The znode is ephemeral: if it represents a lock, its owner may not notice the loss.'),
     action: subtree ? `Delete ${total}` : 'Delete',
     run: async () => {
-      if (znode) await requireUnchanged(znode);
-      if (subtree) await send('/subtree', { method: 'DELETE', query: { path, zxid: subtree.zxid } });
-      else await send('', { method: 'DELETE', query: { path, mzxid: znode?.stat.mzxid ?? 'any' } });
+      const query = { path, zxid: subtree?.zxid, mzxid: znode?.stat.mzxid ?? 'any', aversion: znode?.stat.aversion };
+      await send(subtree ? '/subtree' : '', { method: 'DELETE', query });
       toast(`Deleted ${total}.`);
       navigate('znodes', { path: parentPath(path) });
     },
   });
 }
 
-/**
- * Checks what the conditions of a delete do not cover: the ACL, and a change before the subtree was counted.
- * @param {Znode} shown
- */
-async function requireUnchanged({ path, stat }) {
-  const now = (await send('', { query: { path, known: stat.mzxid } })).stat;
-  if (now.mzxid !== stat.mzxid || now.aversion !== stat.aversion)
-    throw new Error(`Another client has changed ${path}. Cancel, and review the znode before you delete it.`);
-}
+const hiddenReason = 'its data or ACL is hidden from you';
 
 /**
  * Returns why `quorate load` could not recreate a znode, or null if it can.
@@ -52,7 +43,7 @@ async function requireUnchanged({ path, stat }) {
  */
 const obstacle = znode => /^\/zookeeper(\/|$)/.test(znode.path) ? 'it is maintained by the cluster'
   : znode.type === 'ephemeral' ? 'it is ephemeral'
-    : znode.aclMasked || !may(znode, permissions.Read) ? 'its data or ACL is hidden from you' : null;
+    : znode.aclMasked || !may(znode, permissions.Read) ? hiddenReason : null;
 
 /** @param {Znode} znode */
 const lineOf = ({ path, type, ttlMs, acl, stat, bytes }) => exportLine({
@@ -66,15 +57,32 @@ const lineOf = ({ path, type, ttlMs, acl, stat, bytes }) => exportLine({
  */
 export async function exportShown(znode, children) {
   if (obstacle(znode)) throw new Error(`This znode cannot be exported, because ${obstacle(znode)}.`);
-  const lines = [lineOf(znode)];
+  const shown = route.value, lines = [lineOf(znode)], hidden = [];
   for (const { name } of children) {
-    const child = await readZnode(childPath(znode.path, name)).catch(error => {
-      if (!hasStatus(error, 403) && !hasStatus(error, 404)) throw error;
-    });
-    if (child && !obstacle(child)) lines.push(lineOf(child));
+    try {
+      const child = await readZnode(childPath(znode.path, name));
+      if (!obstacle(child)) lines.push(lineOf(child));
+      else if (obstacle(child) === hiddenReason) hidden.push(name);
+    } catch (error) {
+      if (hasStatus(error, 403)) hidden.push(name);
+      else if (!hasStatus(error, 404)) throw error;
+    }
   }
-  downloadExport(`znodes${znode.path === '/' ? '' : znode.path.replaceAll('/', '-')}.jsonl`, { path: znode.path }, lines, lines.length);
-  const omitted = children.length + 1 - lines.length;
+  const run = () => download(znode.path, lines, children.length + 1 - lines.length);
+  if (hidden.length === 0) run();
+  else if (route.value === shown) {
+    confirmAction({
+      title: `Export without ${count(hidden.length, 'protected znode')}?`, action: 'Export the rest', run,
+      body: h('p', null, 'The file will not contain ', hidden.map(text => [h(Name, { text }), ', ']),
+        'because the data or a digest in the ACL is hidden from you. To export everything, add an identity with the read and admin ',
+        'permissions.'),
+    });
+  }
+}
+
+/** @type {(path: string, lines: ReturnType<typeof lineOf>[], omitted: number) => void} */
+function download(path, lines, omitted) {
+  downloadExport(`znodes${path === '/' ? '' : path.replaceAll('/', '-')}.jsonl`, { path }, lines, lines.length);
   toast(`Exported ${count(lines.length, 'znode')} from this page, without deeper levels.`
     + (omitted > 0 ? ` Left out: ${omitted} (ephemeral, built in, protected or deleted).` : ''));
 }
