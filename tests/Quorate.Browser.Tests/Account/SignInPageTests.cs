@@ -179,6 +179,11 @@ public sealed class SignInPageTests
         Assert.Equal(200, await tab.Page.EvaluateAsync<int>(Write));
         await VisitOtherSitesAsync(tab, url + "/staff/");
         Assert.Equal(2, await tab.Page.EvaluateAsync<int>("fetch('api/counters/c').then(r => r.json()).then(counter => counter.value)"));
+
+        await tab.Page.Context.ClearCookiesAsync();
+        await Expect(tab.Link("Sign in again in a new tab")).ToHaveAttributeAsync("href", url + "/staff/#/maps");
+        await tab.Page.EvaluateAsync("fetch('/enter')");
+        await Expect(tab.Main).Not.ToContainTextAsync("sign-in");
         await app.StopAsync();
     }
 

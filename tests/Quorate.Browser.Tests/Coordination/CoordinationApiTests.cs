@@ -124,10 +124,14 @@ public sealed class CoordinationApiTests(CoordinationCluster cluster)
     }
 
     [Fact]
-    public async Task A_search_finds_a_client_that_is_named_like_the_HTTP_client_of_a_member()
+    public async Task Only_a_client_with_the_name_of_a_members_HTTP_client_needs_a_search()
     {
-        await using var client = cluster.Connect("HTTP of café");
+        await using QuorateClient client = cluster.Connect("HTTP of café"), member = cluster.Connect("HTTP of [::1]:2181");
+        await member.GetCounter("namesake").AddAsync(1);
         await client.GetCounter("namesake").AddAsync(1);
         Assert.NotEmpty(await cluster.ReadAllAsync("clients?search=CAFÉ", page => page["clients"]));
+        Assert.NotEmpty(await cluster.ReadAllAsync("clients?search=[::1]:2181", page => page["clients"]));
+        var names = (await cluster.ReadAllAsync("clients?group=default", page => page["clients"])).Select(one => (string)one["client"]!);
+        Assert.Equal(["HTTP of café"], names.Where(name => name.StartsWith("HTTP of", StringComparison.Ordinal)));
     }
 }

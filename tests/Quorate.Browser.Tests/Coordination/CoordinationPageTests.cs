@@ -40,11 +40,14 @@ public sealed class CoordinationPageTests(CoordinationCluster cluster)
         await Expect(tab.Dialog).ToContainTextAsync("nothing was broken");
         Assert.False((bool)(await cluster.ReadAsync("lock?" + query))["holder"]!["revoked"]!);
         await tab.ChooseAsync("Cancel");
+        await Expect(tab.Main).ToBeFocusedAsync();
 
         await tab.Button("Break the grant of <b>hung</b>").ClickAsync();
         await Expect(tab.Dialog).ToContainTextAsync("The release takes about 6 s");
         await tab.ChooseAsync("Break");
         await Expect(tab.Button("Break the grant of billing-3")).ToBeVisibleAsync();
+        await Expect(tab.Main).ToContainTextAsync("<b>hung</b> was releasedThe lock has passed to billing-3. No client is waiting now.");
+        await tab.CheckAppearanceAsync("lock-released");
         Assert.False(await overlaps);
         await using var passedOn = await third;
         await cluster.WaitForAuditAsync("/api/break/", $"token={(await second).Fence.Token}", "done");
@@ -72,8 +75,11 @@ public sealed class CoordinationPageTests(CoordinationCluster cluster)
         await Expect(tab.Main).ToContainTextAsync("Waiting for the release");
         Assert.Equal(HttpStatusCode.NotFound, await cluster.SendAsync(HttpMethod.Put, "locks/nightly?fence=" + token));
         Assert.Equal(HttpStatusCode.Conflict, await cluster.SendAsync(HttpMethod.Post, "locks/nightly"));
+        await Expect(tab.Main).Not.ToContainTextAsync("was released");
+        await Expect(tab.Button("Break the grant of Cron")).ToBeFocusedAsync();
         await cluster.SendAsync(HttpMethod.Delete, "locks/nightly?fence=" + token);
         await Expect(tab.Main).ToContainTextAsync("Not in use");
+        await Expect(tab.Main.Locator(".card")).ToBeFocusedAsync();
     }
 
     [Fact]

@@ -72,6 +72,8 @@ public sealed class GroupFailureTests : IDisposable
         await Expect(tab.Row("hints")).ToContainTextAsync("Serving");
         await Expect(tab.Main).ToContainTextAsync("Repair the default group first");
         await tab.CheckAppearanceAsync("groups-outage");
+        await tab.Link("Maps").ClickAsync();
+        await Expect(tab.Main).ToContainTextAsync("This member has no quorum. Waiting for the data");
     }
 
     private async Task WaitUntilHealthyAsync()

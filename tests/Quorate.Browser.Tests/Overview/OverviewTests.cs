@@ -58,6 +58,38 @@ public sealed class OverviewTests
     }
 
     [BrowserFact]
+    public async Task Unavailable_partitions_lead_the_headline_and_explain_why_a_view_waits()
+    {
+        using var cluster = new TestCluster(3);
+        await cluster.StartAsync("groups=carts=3:raft:replicas=1", "memoryBudget=67108864");
+        await using var tab = await ConsoleTab.OpenAsync(cluster.Url());
+        await Matches(tab.Row("carts"), "Serving");
+        await Matches(tab.Field("Memory of this member"), "of the 64 MiB budget");
+        cluster.Kill(2);
+        const string outage = "of 3 partitions of group carts (is|are) unavailable";
+        await Matches(Health(tab, "error"), $@"^\d {outage}\. Member 2");
+        await Matches(tab.Page.GetByRole(AriaRole.Banner), "Partly unavailable");
+        await tab.CheckAppearanceAsync("overview-outage");
+        await tab.Page.GotoAsync(cluster.Url() + "#/maps?group=carts");
+        await Matches(tab.Main, outage + @"\. Waiting for the data");
+        await Matches(tab.Main, @"No member served partition \d+ of the group");
+    }
+
+    [BrowserFact]
+    public async Task A_full_disk_explains_the_fault_tolerance_and_is_shown_with_the_groups()
+    {
+        using var cluster = new TestCluster(1);
+        await cluster.StartAsync();
+        var status = await cluster.GetAsync("api/status");
+        (status["mayFail"], status["members"]![0]!["lowSpace"]) = (1, true);
+        await using var tab = await ConsoleTab.OpenAsync(cluster.Url());
+        await tab.Page.RouteAsync("**/api/status*", route => route.FulfillAsync(new() { Body = status.ToJsonString() }));
+        await Matches(tab.Field("Fault tolerance"), "a member with a full disk does not count");
+        await tab.Link("Groups").ClickAsync();
+        await Matches(tab.Main, "The disk of member 1 is full.*All groups");
+    }
+
+    [BrowserFact]
     public async Task The_charts_show_earlier_load_and_a_gap_while_the_member_was_down()
     {
         using var cluster = new TestCluster(1);
@@ -102,7 +134,7 @@ public sealed class OverviewTests
         await using var tab = await ConsoleTab.OpenAsync(cluster.Url(2));
         var backup = tab.Field("Last backup");
         await Matches(backup, @"\d s agoMember 1 backs up the cluster every 60 min");
-        await Matches(tab.Main, $"backup of member 2 failedThe reason: .*{Regex.Escape(hostile)}");
+        await Matches(tab.Main, $"backup of member 2 failedThe reason: .*{Regex.Escape(hostile)}2 is a file, not a directory");
         await Expect(tab.Main.Locator("img")).ToHaveCountAsync(0);
 
         cluster.Kill(1);

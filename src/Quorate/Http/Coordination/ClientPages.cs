@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Net;
 using Quorate.Client;
 using Quorate.Http.Data;
 using Quorate.Primitives.Inventory;
@@ -68,7 +69,8 @@ internal static class ClientPages
 
     /// <summary>Recognizes a member's HTTP client by its name. Any client can choose that name, so a search ignores this rule.</summary>
     private static bool SeemsIdleHttp(QuorateSessionInfo session) =>
-        session.Resources.Count == 0 && session.ClientName.StartsWith("HTTP of ", StringComparison.Ordinal);
+        session.Resources.Count == 0 && session.ClientName.Split(' ') is ["HTTP", "of", var address]
+        && IPEndPoint.TryParse(address, out var endpoint) && endpoint.Port != 0;
 
     private static bool Matches(QuorateSessionInfo session, TextSearch search) =>
         new[] { session.Id, session.ClientName, session.User, session.Address, session.Protocol }.Any(search.Matches);

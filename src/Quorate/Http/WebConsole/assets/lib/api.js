@@ -42,6 +42,7 @@ export async function request(path, { method = 'GET', query, headers, body, json
   const response = await fetch(withQuery(path, query), {
     method,
     cache: 'no-store',
+    redirect: 'manual',
     body: json === undefined ? body : JSON.stringify(json),
     headers: {
       ...token.value && { 'Quorate-Token': token.value }, ...json !== undefined && { 'Content-Type': 'application/json' }, ...headers,
@@ -53,6 +54,7 @@ export async function request(path, { method = 'GET', query, headers, body, json
   });
   if (isChange) changes.set(changes.value + 1);
   if (response.ok) return response;
+  if (response.type === 'opaqueredirect') throw new ApiError(302, 'The request was redirected, probably because your sign-in has ended.');
   const details = response.headers.get('Content-Type')?.includes('json') ? await response.json() : {};
   throw new ApiError(response.status, details.error ?? `The server returned ${response.status} ${response.statusText}`, details);
 }

@@ -6,12 +6,15 @@ export const number = value => value?.toLocaleString('en') ?? unknown;
 /** @type {(value: number, one: string, many?: string) => string} */
 export const count = (value, one, many = one + 's') => `${number(value)} ${value === 1 ? one : many}`;
 
-/** @param {number | null | undefined} value */
+/**
+ * Formats a size in binary units, like the members' limits and memory warnings.
+ * @param {number | null | undefined} value
+ */
 export function bytes(value) {
   if (value == null) return unknown;
-  const units = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
+  const units = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
   let unit = 0;
-  for (; value >= 999.5 && unit < units.length - 1; unit++) value /= 1000;
+  for (; value >= 999.5 && unit < units.length - 1; unit++) value /= 1024;
   return `${value.toFixed(unit > 0 && value < 10 ? 1 : 0)} ${units[unit]}`;
 }
 

@@ -71,6 +71,7 @@ export interface Group {
   partitions: number;
   condition: 'making' | 'serving' | 'degraded' | 'unavailable' | 'deleting';
   trouble: string;
+  unavailable: number | null;
   held: number;
   led: number;
   silent: number;

@@ -1,12 +1,13 @@
 import { Fragment, h } from 'preact';
 import { useErrorBoundary, useLayoutEffect, useRef } from 'preact/hooks';
 import { requestJson } from '../lib/api.js';
+import { waitReasonOf } from '../lib/health.js';
 import { useIdentity } from '../lib/identity.js';
 import { usePoll } from '../lib/poll.js';
 import { route } from '../lib/route.js';
 import { useStore } from '../lib/store.js';
 import { Confirmation } from '../ui/dialog.js';
-import { Notice, Toast } from '../ui/feedback.js';
+import { Notice, Toast, WaitReason } from '../ui/feedback.js';
 import { PageHeader } from '../ui/layout.js';
 import { setAuthor } from '../values/kept-edit.js';
 import { Account, SignIn } from '../views/account/account.js';
@@ -51,7 +52,9 @@ function View({ page, params, status, identity }) {
     if (!identity.data && !identity.error) return null;
     if (identity.data?.kind === 'none') return h(SignIn, { identity: identity.data });
   }
-  return h(page.view, { params, status, identity: identity.data });
+  const group = params.group ?? (page.section === 'Data' || params.name ? 'default' : undefined);
+  return h(WaitReason.Provider, { value: page.section === 'Cluster' ? '' : waitReasonOf(status, group) },
+    h(page.view, { params, status, identity: identity.data }));
 }
 
 /** Moves the focus to the top of the new content, unless the control that caused the navigation is still part of it. */

@@ -1,5 +1,5 @@
-import { Fragment, h } from 'preact';
-import { useRef, useState } from 'preact/hooks';
+import { Fragment, createContext, h } from 'preact';
+import { useContext, useRef, useState } from 'preact/hooks';
 import { hasStatus, toError } from '../lib/api.js';
 import { clock, sentence } from '../lib/format.js';
 import { Store, useStore } from '../lib/store.js';
@@ -17,6 +17,14 @@ export function ErrorNotice({ error, children }) {
   return h(Notice, { tone: 'error', title }, sentence(error.message), children);
 }
 
+/** Why the requests of the current view may wait, or an empty string. */
+export const WaitReason = createContext('');
+
+export function Loading() {
+  const reason = useContext(WaitReason);
+  return h('p', { class: 'empty loading' }, reason ? `${reason} Waiting for the data…` : 'Loading…');
+}
+
 /**
  * Renders the data of a poll, with its loading and error states. The callback must not use hooks.
  * @template T
@@ -25,7 +33,7 @@ export function ErrorNotice({ error, children }) {
  */
 export const loaded = ({ data, error, time }, render) => h(Fragment, null,
   h(ErrorNotice, { error }, time && ` The data below is from ${clock(time)}.`),
-  data !== undefined ? render(data) : !error && h('p', { class: 'empty loading' }, 'Loading…'));
+  data !== undefined ? render(data) : !error && h(Loading, null));
 
 /** Runs a user's actions one at a time, and keeps the error of the last one. */
 export function useAction() {

@@ -2,17 +2,10 @@ import { ApiError, request, requestJson, toError, token } from '../../lib/api.js
 import { toast } from '../../ui/feedback.js';
 import { keepEdit } from '../../values/kept-edit.js';
 
-/** @param {string} value */
-function replaceToken(value) {
-  token.set(value);
-  // The control that had the focus disappears with the previous identity.
-  requestAnimationFrame(() => document.activeElement === document.body && document.querySelector('main')?.focus());
-}
-
 /** @param {{user: string, password: string} | {key: string}} credentials */
 export async function signIn(credentials) {
   try {
-    replaceToken((await requestJson('api/login', { method: 'POST', json: credentials })).token);
+    token.set((await requestJson('api/login', { method: 'POST', json: credentials })).token);
   } catch (cause) {
     // The usual wording for a change, about permissions and unknown outcomes, would be misleading here.
     const isUnreachable = cause instanceof ApiError && cause.status === 0;
@@ -24,7 +17,7 @@ export async function signIn(credentials) {
 export async function signOut() {
   const headers = { 'Quorate-Token': token.value };
   keepEdit(null);
-  replaceToken('');
+  token.set('');
   await request('api/login', { method: 'DELETE', headers }).then(
     () => toast('You are signed out.'),
     () => toast('This tab is signed out, but the member could not record it. A duplicate of this tab may still be signed in.'));

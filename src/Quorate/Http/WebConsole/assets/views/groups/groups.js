@@ -3,15 +3,18 @@ import { requestJson } from '../../lib/api.js';
 import { bytes, number } from '../../lib/format.js';
 import { usePoll } from '../../lib/poll.js';
 import { href } from '../../lib/route.js';
-import { loaded } from '../../ui/feedback.js';
+import { Notice, loaded } from '../../ui/feedback.js';
 import { Card, Empty, Name, PageHeader } from '../../ui/layout.js';
 import { Pager, table } from '../../ui/table.js';
 import { GroupPage } from './group.js';
 import { Condition, Trouble, isGossip } from './summary.js';
 
 /** @param {import('../../lib/types.js').ViewProps} props */
-export const Groups = ({ params: { group, from, show } }) =>
-  group ? h(GroupPage, { key: group, name: group, from, onlyProblems: show === 'problems' }) : h(GroupList, { from });
+export const Groups = ({ params: { group, from, show }, status }) => h(Fragment, null,
+  status.members.filter(member => member.lowSpace).map(({ id }) =>
+    h(Notice, { key: id, tone: 'warning', title: `The disk of member ${id} is full` },
+      'Its replicas on disk fall behind when clients write. ', h('a', { href: href('overview') }, 'See what to do'))),
+  group ? h(GroupPage, { key: group, name: group, from, onlyProblems: show === 'problems' }) : h(GroupList, { from }));
 
 /** @param {{from?: string}} props */
 function GroupList({ from }) {

@@ -11,8 +11,9 @@ import { kindText } from '../coordination/links.js';
  * Asks whether to revoke one grant. The request names its token and its session, so it cannot affect a later holder.
  * @param {import('../coordination/types.js').Primitive} lock
  * @param {import('../coordination/types.js').LockRequest} holder
+ * @param {() => void} onDone
  */
-export const confirmBreak = ({ group, kind, name }, { name: holder, address, token, session, releaseSeconds }) => confirmAction({
+export const confirmBreak = ({ group, kind, name }, { name: holder, address, token, session, releaseSeconds }, onDone) => confirmAction({
   title: [`Break the ${kindText(kind)} `, h(Name, { text: name }), '?'],
   action: 'Break',
   body: h(Fragment, null,
@@ -26,6 +27,7 @@ export const confirmBreak = ({ group, kind, name }, { name: holder, address, tok
     const revocation = await requestJson('api/break/', { method: 'POST', query }).catch(error => {
       throw hasStatus(error, 404) ? new Error('This grant has already ended, so nothing was broken. Check the new holder.') : error;
     });
+    onDone();
     toast(`The grant is revoked. It is released in about ${duration(revocation.releaseSeconds)}.`);
   },
 });

@@ -1,5 +1,6 @@
 import { Fragment, h } from 'preact';
-import { clock, sentence } from '../../lib/format.js';
+import { clock } from '../../lib/format.js';
+import { healthOf } from '../../lib/health.js';
 import { loaded } from '../../ui/feedback.js';
 import { Card, PageHeader } from '../../ui/layout.js';
 import { Details, Events, Groups } from './details.js';
@@ -12,12 +13,12 @@ const icons = { ok: 'M7 12.5l3.5 3.5 6.5-7.5', warning: 'M12 7v6M12 17v0', error
 
 /** @param {import('../../lib/types.js').ViewProps} props */
 export function Overview({ status, params }) {
-  const poll = useReport(), report = poll.data;
+  const poll = useReport(), report = poll.data, { level, headline, details } = healthOf(status);
   return h(Fragment, null,
     h(PageHeader, { title: 'Overview' }, h(RangeSelect, { minutes: params.minutes })),
-    h('div', { class: `overview-health ${status.level}` },
-      h('svg', { viewBox: '0 0 24 24', 'aria-hidden': true }, h('path', { d: icons[status.level] })),
-      h('p', { role: 'status' }, sentence(status.summary)),
+    h('div', { class: `overview-health ${level}` },
+      h('svg', { viewBox: '0 0 24 24', 'aria-hidden': true }, h('path', { d: icons[level] })),
+      h('p', { role: 'status' }, headline, details && h('small', null, ' ', details)),
       report && h('small', null, `${poll.error ? 'Last' : 'As'} reported by member ${status.id} at ${clock(report.time)}`)),
     !report ? loaded(poll, () => null) : h(Fragment, null,
       report.advice.length > 0 && h(Card, { title: 'What to do' },

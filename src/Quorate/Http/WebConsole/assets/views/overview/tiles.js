@@ -33,7 +33,9 @@ function Tolerance({ status, report: { mayFail, hasQuorum } }) {
     : mayFail < 0 ? [status.serving ? 'Partly unavailable' : 'Not serving', 'error']
     : mayFail === 0 ? ['None may fail', voters.length > 1 ? 'warning' : '']
     : [`${count(mayFail, 'member')} may fail`];
-  const limit = status.serving && (mayFail ?? 0) < (status.mayFail ?? 0) ? ', but some data has too few current replicas'
+  const cause = (mayFail ?? 0) >= 0 && voters.some(member => member.lowSpace) ? 'a member with a full disk does not count'
+    : 'some data has too few current replicas';
+  const limit = status.serving && (mayFail ?? 0) < (status.mayFail ?? 0) ? `, but ${cause}`
     : status.votersNeeded ? `, ${status.votersNeeded} needed` : '';
   return h(Tile, { title: 'Fault tolerance', value, tone, note: `${connected} of ${count(voters.length, 'voter')} connected${limit}` },
     h('div', { class: 'overview-voters' }, voters.map(member => h('span', { class: member.linked ? 'ok' : 'error' }))));

@@ -5,7 +5,7 @@ import { clock } from '../../lib/format.js';
 import { usePoll } from '../../lib/poll.js';
 import { navigate } from '../../lib/route.js';
 import { Button, SearchBox } from '../../ui/controls.js';
-import { ErrorNotice, useAction } from '../../ui/feedback.js';
+import { ErrorNotice, Loading, useAction } from '../../ui/feedback.js';
 import { Card, Empty, Name, PageHeader } from '../../ui/layout.js';
 import { AclCard, AclDialog } from './acl.js';
 import { askToDelete, exportShown } from './actions.js';
@@ -48,7 +48,7 @@ function ZnodePage({ path, search, from }) {
     isMissing ? h(Card, null, h(Empty, { title: 'This znode does not exist' },
       'It appears here when a client creates it. ', h('a', { href: linkTo(parentPath(path)) }, 'Go to its parent')))
       : h(ErrorNotice, { error }, time && ` The data below is from ${clock(time)}.`),
-    !znode && !error && h('p', { class: 'empty loading' }, 'Loading…'),
+    !znode && !error && h(Loading, null),
     shown && h('div', { class: 'columns' },
       znode && h(ChildrenCard, { path, search, page: error ? { data: page.data } : page }),
       h('div', { class: 'stack' },
