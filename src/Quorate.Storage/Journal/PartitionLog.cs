@@ -9,8 +9,8 @@ internal sealed partial class PartitionLog(Journal journal, int number) : IEntry
     private readonly Journal _journal = journal;
     private readonly Positions _positions = new();
     private readonly PartitionFacts _facts = new(number);
-    private bool _snapshotAsked;
-    private bool _unordered; // positions may not rise with the index: something was put or moved
+    private bool _snapshotAsked, _unordered; // unordered: positions may not rise with the index, because something was put or moved
+    private ulong _oldestAtLeast; // a lower bound of OldestBatch(), which scans an unordered log and so must not run in every turn
     private long _writtenBytes, _writtenAtSnapshot, _askedAt, _beganThen = -1;
 
     public int Number { get; } = number;
@@ -84,8 +84,8 @@ internal sealed partial class PartitionLog(Journal journal, int number) : IEntry
         if (Map.Last <= NewestSnapshot.Index) return false;
         if (since > Math.Max(_journal.Options.SnapshotDueBytes, stateBytes)) return true;
         // When space is low, only a log that pins the oldest segment needs a snapshot. Any other would take one per entry and free nothing.
-        if (_snapshotAsked || (_journal.LowSpace && _journal.IsInOldest(OldestBatch()))) return true;
-        return since > _journal.Options.SnapshotDueBytes && _journal.PinsOldest(OldestBatch());
+        bool mayPin = _journal.LowSpace || (since > _journal.Options.SnapshotDueBytes && _journal.PinsOldest(_oldestAtLeast));
+        return _snapshotAsked || (mayPin && _journal.IsInOldest(_oldestAtLeast) && _journal.IsInOldest(OldestBatch()));
     }
 
     /// <summary>
@@ -153,13 +153,13 @@ internal sealed partial class PartitionLog(Journal journal, int number) : IEntry
         ulong oldest = ulong.MaxValue;
         for (long i = Map.First; i <= Map.Last; i++)
         {
-            var p = _positions[i];
-            if (p.IsDamaged) continue;
+            if (_positions[i] is not { IsDamaged: false } p) continue;
             oldest = Math.Min(oldest, _journal.Table.NumberOf(p.Batch));
             if (!_unordered) break;
         }
         foreach (var s in _staged)
             foreach (var p in s.Positions) oldest = Math.Min(oldest, _journal.Table.NumberOf(p.Batch));
+        _oldestAtLeast = Math.Min(oldest, _journal.NewestNumber);
         return oldest;
     }
 
