@@ -94,7 +94,7 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
     /// <summary>Gets the time from which a turn polls the partition, and the time at which the member must wake for it.</summary>
     public (long Due, long Wake) Deadlines => (_due, _wake);
 
-    /// <summary>Gets or sets the memory use, or <see langword="null"/> if the partition has been active since it was measured.</summary>
+    /// <summary>Gets or sets the memory use, or <see langword="null"/> if the state may have changed since it was measured.</summary>
     public MemoryUse? Measured { get; set; }
 
     /// <summary>Determines whether the partition has work or a deadline.</summary>
@@ -113,8 +113,10 @@ internal sealed partial class Partition(int number, SessionHost sessions, IFront
         _needsPoll = sessions.HasNewRequests = false;
         _polledAt = now.Micros;
         _linksNotified = _linksNotified || linked.TryNotifyLinks(now, Host!);
-        Host!.Poll(now);
+        var (applied, hadWork) = (sessions.AppliedIndex, Host!.IsReshaping);
+        Host.Poll(now);
         Host.NeedsPoll = false;
+        if (hadWork || Host.IsReshaping || applied != sessions.AppliedIndex) Measured = null;
         _commits!.Observe(now, Status.Leader == sessions.Self, Status.Commit);
         if (number != 0) FollowIncarnations(now);
         membership.Poll(now);

@@ -67,8 +67,7 @@ internal sealed partial class GroupHost
 
     public Partition? Find(int partition) => _open.Find(partition);
 
-    /// <inheritdoc cref="OpenPartitions.Visits"/>
-    public long Visits => _open.Visits;
+    public OpenPartitions Open => _open;
 
     /// <summary>Returns whether the log and the snapshots of a partition are kept in memory.</summary>
     public bool IsInMemory(Partition partition) => _stores.HasVolatile && !_stores.SurvivesRestart(_stores.StoreOf(partition.Number));

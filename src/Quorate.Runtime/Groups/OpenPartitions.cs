@@ -18,6 +18,9 @@ internal sealed class OpenPartitions
     /// <summary>Gets the sum, over all turns, of the partitions that were active.</summary>
     public long Visits { get; private set; }
 
+    /// <summary>Gets or sets a value indicating whether the total memory use of the partitions may have changed.</summary>
+    public bool HasUnmeasured { get; set; }
+
     public Partition? Find(int number) => _numbers.AsSpan().BinarySearch(number) is >= 0 and var index ? _all[index] : null;
 
     public void Add(Partition partition)
@@ -45,7 +48,7 @@ internal sealed class OpenPartitions
         for (int i = NextActive(0); i >= 0; i = NextActive(i + 1))
         {
             Visits++;
-            _all[i].Measured = null;
+            HasUnmeasured |= _all[i].Measured is null;
             if (_all[i].OnlyWaits) (_visitAt[i], _wakeAt[i]) = _all[i].Deadlines;
         }
     }
@@ -71,6 +74,7 @@ internal sealed class OpenPartitions
     private void Reindex()
     {
         (_numbers, _visitAt, _wakeAt) = ([.. _all.Select(static p => p.Number)], new long[_all.Count], new long[_all.Count]);
+        HasUnmeasured = true;
         Array.Fill(_visitAt, WorkSignal.Raised);
         for (int i = 0; i < _all.Count; i++) _all[i].Sessions.Signal.Attach(_visitAt, i);
     }

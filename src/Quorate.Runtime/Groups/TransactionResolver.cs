@@ -48,9 +48,9 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
 
     public void Poll(Instant now, OpenPartitions here)
     {
-        if (now.Micros >= _next) Check(now, here.All);
         _hasPrepared = false;
         foreach (var partition in here.Active) _hasPrepared |= MachineOf(partition).HasPrepared;
+        if (now.Micros >= _next) Check(now, here.All);
         if (_led.Count == 0) return; // enumerating allocates
         foreach (var (number, led) in _led) here.Find(number)?.Guarded((led.Client, now), static (_, call) => call.Client.Poll(call.now));
     }
@@ -61,6 +61,7 @@ internal sealed class TransactionResolver(Member member, ICatalog catalog, Inter
         _decided.Clear();
         if (now.Micros >= _nextScan && !root.IsPending(_lastFinished)) Scan(now, here);
         if (_led.Count > 0 || _histories.Count > here.Count) ForgetAbsent(member.Groups!);
+        if (!_hasPrepared && _decided.Count == 0) return; // a version matters only if it was recorded after a transaction was prepared
         for (int i = 0; i < here.Count; i++)
         {
             // Followers keep a history too. Otherwise, each change of leaders would restart the wait.

@@ -1,3 +1,4 @@
+using Quorate.Runtime.Groups;
 using Quorate.Runtime.Replica;
 using Quorate.Runtime.Sessions;
 using Quorate.Wire;
@@ -22,6 +23,7 @@ internal sealed class MemoryMonitor(Member member)
     private readonly ReplayLimit _replay = new(member);
     private readonly MemoryGauge _gauge = new(member.Options.Memory);
     private readonly MemoryLevel[] _reported = new MemoryLevel[256];
+    private MemoryUse _partitions;
     private int _fullPeers;
     private long _measureAt, _held;
     private bool _isCompacting;
@@ -129,9 +131,19 @@ internal sealed class MemoryMonitor(Member member)
         long logs = member.Store.Journal.ExcessBytes + (member.Groups?.ExcessLogBytes ?? 0);
         var use = Measure(member.Sessions, member.Host!, member.Store.Journal.IsInMemory) + new MemoryUse(logs, logs, 0);
         if (member.Groups is not { } groups) return use;
+        if (groups.Open.HasUnmeasured) MeasurePartitions(groups);
+        return use + _partitions + (groups.Gossip?.Memory ?? default);
+    }
+
+    private void MeasurePartitions(GroupHost groups)
+    {
+        (_partitions, groups.Open.HasUnmeasured) = (default, false);
         for (int i = 0; i < groups.All.Count; i++)
-            use += groups.All[i].Measured ??= Measure(groups.All[i].Sessions, groups.All[i].Host!, groups.IsInMemory(groups.All[i]));
-        return groups.Gossip is { } gossip ? use + gossip.Memory : use;
+        {
+            var partition = groups.All[i];
+            _partitions += partition.Measured ??= Measure(partition.Sessions, partition.Host!, groups.IsInMemory(partition));
+        }
+        _replay.OnPartitionsMeasured(groups.All);
     }
 
     private MemoryUse Measure(SessionHost sessions, ReplicaHost host, bool isInMemory)
@@ -154,7 +166,10 @@ internal sealed class MemoryMonitor(Member member)
         if (Compact(member.Sessions)) return true;
         if (member.Groups is not { } groups) return false;
         for (int i = 0; i < groups.All.Count; i++)
+        {
+            (groups.All[i].Measured, groups.Open.HasUnmeasured) = (null, true);
             if (groups.All[i].Guarded(0, static (partition, _) => Compact(partition.Sessions), false)) return true;
+        }
         return groups.Gossip?.Compact() == true;
     }
 

@@ -19,6 +19,9 @@ internal sealed class ReplayPeak
 
     public void OnSnapshotStored() => Bytes = _sinceBegun;
 
-    /// <summary>Forgets the past, because the newest snapshot holds the present state.</summary>
+    /// <summary>Forgets the past, because the newest snapshot holds the state that was last measured.</summary>
+    public void ResetToPresent() => Bytes = _sinceBegun = Live;
+
+    /// <summary>Forgets the past, because a snapshot has replaced the state.</summary>
     public void Reset() => Bytes = _sinceBegun = 0;
 }

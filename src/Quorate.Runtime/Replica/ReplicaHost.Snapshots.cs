@@ -48,7 +48,7 @@ internal partial class ReplicaHost
         Shorten(_log.FirstWithin(trailingBytes));
         _coverTo = _state.AppliedIndex;
         if (IsSnapshotUrgent) NeedsPoll = true;
-        else Peak.Reset();
+        else Peak.ResetToPresent();
     }
 
     private void TakeWantedFirst()

@@ -150,6 +150,9 @@ internal partial class ReplicaHost
     public virtual bool HasPendingWork => !Begun || ApplyWaits || _delayed.Any || IsBusy || SnapshotUnderWay || _awaitsWriter
         || Unapplied > 0 || !_outbox.IsEmpty || _undelivered.Count > 0;
 
+    /// <summary>Gets a value indicating whether the state's memory use can change although no entry is applied.</summary>
+    public bool IsReshaping => IsBusy || SnapshotUnderWay;
+
     /// <summary>Sets the observer of applied entries, for the simulator.</summary>
     public void Observe(IApplyObserver observer) => _observer = observer;
 

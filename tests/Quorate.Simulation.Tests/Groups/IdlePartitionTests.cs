@@ -13,7 +13,7 @@ public sealed class IdlePartitionTests
         world.Form(16);
         foreach (var client in world.Clients) client.AtOnce = 0;
         world.Run(4_000_000);
-        var (busy, groups) = (world.Clients[0], world.LeaderOf(world.Clients[0].Partition).Member.Groups!);
+        var (busy, groups) = (world.Clients[0], world.LeaderOf(world.Clients[0].Partition).Member.Groups!.Open);
         long idle = VisitsInOneSecond(), written = busy.Written;
         (busy.AtOnce, busy.PauseMicros) = (1, 0);
         long added = VisitsInOneSecond() - idle;
