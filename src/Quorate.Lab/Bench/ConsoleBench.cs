@@ -9,7 +9,7 @@ internal sealed class ConsoleBench(
     LocalBenchCluster members, ConsoleData data, TimeSpan turn, Action<string, BenchMeasurement> report, CancellationToken cancelled)
     : IDisposable
 {
-    private const int Clients = 30, Callers = 16, LaterPage = 4, WarmUpTurns = 5, IdleTurns = 3, PauseMillis = 5;
+    private const int Clients = 30, Callers = 16, LaterPage = 4, WarmUpTurns = 25, WriteTurnsPerTurn = 5, IdleTurns = 3, PauseMillis = 5;
 
     private readonly HttpClient _http = new();
     private readonly IReadOnlyList<ConsoleView> _views = ConsoleViews.For(data.Partitions);
@@ -58,7 +58,7 @@ internal sealed class ConsoleBench(
                 open.Add(new OpenPoll(poll, await poll.RefreshAsync(GetAsync), (double)i / ConsoleViews.Consoles));
         var maps = clients.ConvertAll(static client => client.GetMap<string, byte[]>(ConsoleData.Map));
         for (int i = 0; i < WarmUpTurns; i++) await WriteAsync(maps, open);
-        List<double> without = [], with = [];
+        List<(long Writes, double Seconds)> without = [], with = [];
         long requests = _requests;
         for (int round = 0; round < rounds; round++)
         {
@@ -68,23 +68,30 @@ internal sealed class ConsoleBench(
             with.Add(await WriteAsync(maps, open));
             if (round % 2 == 1) without.Add(await WriteAsync(maps, []));
         }
-        double baseline = without.Average();
-        double[] losses = [.. without.Zip(with, (alone, watched) => 100 * (alone - watched) / baseline)];
+        double baseline = RatesOf(without).Average();
+        double[] losses = [.. RatesOf(without).Zip(RatesOf(with), (alone, watched) => 100 * (alone - watched) / baseline)];
         double mean = losses.Average(), variance = losses.Sum(loss => Math.Pow(loss - mean, 2)) / (rounds - 1);
         report("writes_per_s", new("writes without consoles", baseline, "/s"));
-        report("writes_with_consoles_per_s", new("writes with ten consoles", with.Average(), "/s"));
+        report("writes_with_consoles_per_s", new("writes with ten consoles", RatesOf(with).Average(), "/s"));
         report("console_requests", new("    the consoles sent", _requests - requests, "requests"));
         report("loss_pct", new("    mean loss of throughput", mean, "%"));
         report("loss_error_pct", new("    standard error of the mean", Math.Sqrt(variance / rounds), "%"));
         report("loss_median_pct", new("    median loss", LatencyTable.Median(losses), "%"));
     }
 
-    /// <summary>Writes for one turn, or until the polls that it started have ended. Returns the writes per second.</summary>
-    private async Task<double> WriteAsync(List<QuorateMap<string, byte[]>> maps, List<OpenPoll> polls)
+    /// <summary>Gets the rate of each turn, with its deviation weighted by its duration, so that their mean is the overall rate.</summary>
+    private static IEnumerable<double> RatesOf(List<(long Writes, double Seconds)> turns)
+    {
+        double seconds = turns.Average(static one => one.Seconds), rate = turns.Average(static one => one.Writes) / seconds;
+        return turns.Select(one => rate + ((one.Writes - (rate * one.Seconds)) / seconds));
+    }
+
+    /// <summary>Writes for one turn, or until its polls have ended. It is short, so that a snapshot slows both sides alike.</summary>
+    private async Task<(long, double)> WriteAsync(List<QuorateMap<string, byte[]>> maps, List<OpenPoll> polls)
     {
         long before = _writes;
-        var clock = Stopwatch.StartNew();
-        var polling = Task.WhenAll([Task.Delay(turn, cancelled), .. polls.Select(poll => poll.RunAsync(GetAsync, turn, cancelled))]);
+        var (clock, length) = (Stopwatch.StartNew(), turn / WriteTurnsPerTurn);
+        var polling = Task.WhenAll([Task.Delay(length, cancelled), .. polls.Select(poll => poll.RunAsync(GetAsync, length, cancelled))]);
         await Task.WhenAll(Enumerable.Range(0, Clients * Callers).Select(async caller =>
         {
             do
@@ -95,7 +102,7 @@ internal sealed class ConsoleBench(
             while (!polling.IsCompleted);
         }).Append(polling));
         foreach (var poll in polls) poll.EndTurn(clock.Elapsed);
-        return (_writes - before) / clock.Elapsed.TotalSeconds;
+        return (_writes - before, clock.Elapsed.TotalSeconds);
     }
 
     /// <summary>

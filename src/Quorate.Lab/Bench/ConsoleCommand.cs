@@ -17,8 +17,8 @@ internal static class ConsoleCommand
         var children = Flag.WithDefault("--children", "N", 100_000, "Number of children of one znode");
         var locks = Flag.WithDefault("--locks", "N", 10_000, "Number of held locks");
         var items = Flag.WithDefault("--items", "N", 10_000, "Number of items in a work queue");
-        var rounds = Flag.WithDefault("--rounds", "N", 20, "Number of rounds of writes, each with one turn without and one with consoles");
-        var seconds = Flag.Seconds("--seconds", 1, "Duration of each turn and CPU measurement; warm-ups are multiples of it");
+        var rounds = Flag.WithDefault("--rounds", "N", 300, "Number of rounds of writes, each with one turn without and one with consoles");
+        var seconds = Flag.Seconds("--seconds", 1, "Duration of each CPU measurement; a turn of writes takes a fifth of it");
         var json = Flag.Switch("--json", "Print one line of JSON instead of a table");
         var command = new Command("console", "Measure the web console's load times, and its cost to the members. Uses a temporary cluster.")
         {
