@@ -105,8 +105,7 @@ internal sealed partial class DataTree
 
     private int Find(ulong hash, ReadOnlySpan<byte> path)
     {
-        int probe = 0;
-        while (_index.Find(hash, ref probe) is not 0 and var node)
+        for (int probe = 0; _index.Find(hash, ref probe) is not 0 and var node;)
             if (IsAt(node, path)) return node;
         return 0;
     }
@@ -114,6 +113,7 @@ internal sealed partial class DataTree
     private bool IsAt(int node, ReadOnlySpan<byte> path)
     {
         if (TreePaths.IsRoot(path)) return node == Root;
+        _rows[node].PrefetchParts(_sides, _slabs);
         while (node != Root)
         {
             ref var row = ref _rows[node];

@@ -106,7 +106,10 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
             {
                 int row = At(home + probe & _mask);
                 if (row == 0) return 0;
-                if (row > 0 && rows[row].Hash == hash)
+                if (row == Mark) continue;
+                ref var found = ref rows[row];
+                Prefetch.Struct(ref found);
+                if (found.Hash == hash)
                 {
                     probe++;
                     return row;

@@ -48,6 +48,13 @@ internal struct NodeRow : IHashed
     public NodeDataSource DataSource;
 
     public readonly int StoredLength => Math.Max(0, DataLength);
+
+    /// <summary>Starts loading the side and the data, which most lookups read next.</summary>
+    public readonly void PrefetchParts(StructPool<NodeSide> sides, ByteSlabs slabs)
+    {
+        if (Side != 0) Prefetch.Struct(ref sides[Side]);
+        Prefetch.Bytes(slabs.Span(Data, StoredLength));
+    }
 }
 
 /// <summary>
