@@ -5,6 +5,12 @@ namespace Quorate.Storage.FileSystem;
 /// <summary>A file accessed through Linux system calls: positioned I/O, fdatasync, preallocation and direct reads.</summary>
 internal sealed unsafe class LinuxFile : IDiskFile
 {
+    /// <summary>
+    /// Linux caches a file in units as large as the writes that filled it, and each later write and sync visits a whole unit. After a
+    /// segment was zeroed in large writes, every small batch would pay for that.
+    /// </summary>
+    private const int MaxWriteBytes = 64 * 1024;
+
     private readonly string _path;
     private int _fd;
     private int _directFd = -1;
@@ -57,7 +63,7 @@ internal sealed unsafe class LinuxFile : IDiskFile
         {
             for (int done = 0; done < bytes.Length;)
             {
-                nint n = Libc.pwrite(_fd, p + done, bytes.Length - done, offset + done);
+                nint n = Libc.pwrite(_fd, p + done, Math.Min(bytes.Length - done, MaxWriteBytes), offset + done);
                 if (n > 0) done += (int)n;
                 else if (n < 0 && Marshal.GetLastPInvokeError() != Libc.EINTR) throw Libc.LastError(_path, "write");
             }
