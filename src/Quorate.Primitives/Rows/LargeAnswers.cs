@@ -39,14 +39,9 @@ internal sealed class LargeAnswers
     private long UnconfirmedBytes(RowTable rows, long session, long confirmed)
     {
         if (!_hasCounted) return 0;
-        Span<byte> key = stackalloc byte[RowKeys.AnswerBytes];
-        RowKeys.WriteAnswer(key, session, Math.Max(confirmed, 0) + 1);
         long bytes = 0;
-        for (var cursor = rows.Seek(key); rows.At(cursor) is not 0 and var row; cursor = rows.Next(cursor))
-        {
-            if (!RowKeys.IsAnswerOf(rows.Key(row), session, out _)) break;
+        foreach (var (_, row) in rows.Answers.From(session, Math.Max(confirmed, 0) + 1))
             if (rows[row].ValueLength > UncountedBytes) bytes += rows[row].ValueLength;
-        }
         return bytes;
     }
 

@@ -12,13 +12,16 @@ internal sealed class PendingRows(RowTable applied)
     /// <summary>The most bytes that a change takes in a log entry in addition to its key and value.</summary>
     public const int ChangeBytes = 34;
 
+    /// <summary>The most rows that wait to enter the key order, which bounds the work that one scan can inherit.</summary>
+    public const int MaxUnordered = 4_096;
+
     private readonly RowTable _rows = new(findsEnds: false);
     private readonly StructPool<Side> _sides = new();
     private readonly Dictionary<long, long> _ended = []; // sessions whose end is prepared, and its sequence number
     private readonly Queue<(long Sequence, long Session)> _ends = new();
     private Touched[] _touched = new Touched[16];
     private (uint Piece, int Length)[] _aside = new (uint, int)[16];
-    private int _touchedCount, _asideCount, _oldest, _newest;
+    private int _touchedCount, _asideCount, _oldest, _newest, _unordered;
 
     /// <summary>
     /// The bookkeeping for a row: its last change, its neighbors in that order, and its 1-based index among the current request's changes.
@@ -27,6 +30,7 @@ internal sealed class PendingRows(RowTable applied)
     {
         public long Sequence;
         public int Older, Newer, Touched;
+        public bool IsOrdered;
     }
 
     /// <summary>A row that the current request changes, with its previous state.</summary>
@@ -40,7 +44,22 @@ internal sealed class PendingRows(RowTable applied)
 
     public int Count => _rows.Count;
 
+    /// <summary>Gets the rows for lookups by key. A scan needs <see cref="InKeyOrder"/>.</summary>
     public RowTable Rows => _rows;
+
+    /// <summary>Completes the key order and returns the rows. Most rows are applied before any scan, and so are never sorted.</summary>
+    public RowTable InKeyOrder()
+    {
+        // This visits only rows that were changed since the last call.
+        for (int row = _newest; _unordered > 0; row = _sides[row].Older)
+        {
+            if (_sides[row].IsOrdered) continue;
+            _rows.Order(row);
+            _sides[row].IsOrdered = true;
+            _unordered--;
+        }
+        return _rows;
+    }
 
     /// <summary>Gets an upper bound of the bytes that the present request's changes take in its log entry.</summary>
     public long RequestBytes { get; private set; }
@@ -198,7 +217,9 @@ internal sealed class PendingRows(RowTable applied)
     /// <summary>Copies an applied row to the pending rows, without its value, which every change replaces or deletes.</summary>
     private int Copy(ReadOnlySpan<byte> key)
     {
-        int below = applied.Find(key), row = _rows.Add(key, default, 0);
+        if (_unordered == MaxUnordered) InKeyOrder();
+        int below = applied.Find(key), row = _rows.Add(key, default, 0, isOrdered: false);
+        _unordered++;
         _sides.Cover(row);
         _sides[row] = default;
         ref var r = ref _rows[row];
@@ -273,7 +294,8 @@ internal sealed class PendingRows(RowTable applied)
     private void Drop(int row)
     {
         Unqueue(row);
-        _rows.Remove(row);
+        if (!_sides[row].IsOrdered) _unordered--;
+        _rows.Remove(row, _sides[row].IsOrdered);
     }
 
     private void Queue(int row)

@@ -49,6 +49,10 @@ internal static class RowKeys
 
     public static bool IsLock(ReadOnlySpan<byte> key) => key is [Internal, Lock, ..];
 
+    public static bool IsWasUsed(ReadOnlySpan<byte> key) => key is [Internal, Used];
+
+    public static bool IsRunningTime(ReadOnlySpan<byte> key) => key is [Internal, Time];
+
     public static bool IsName(ReadOnlySpan<byte> name) =>
         name.Length is > 0 and <= PrimitiveRequest.MaxNameBytes && !name.Contains((byte)0);
 
@@ -103,7 +107,7 @@ internal static class RowKeys
         into.Bytes(full);
     }
 
-    public static bool IsDue(ReadOnlySpan<byte> key) => key.Length > DueHeader && key.StartsWith(FirstDue);
+    public static bool IsDue(ReadOnlySpan<byte> key) => key.Length > DueHeader && key is [Internal, Due, ..];
 
     /// <summary>Returns the original key of a row on the due list.</summary>
     public static ReadOnlySpan<byte> OfDue(ReadOnlySpan<byte> due) => due[DueHeader..];
@@ -128,12 +132,9 @@ internal static class RowKeys
         BinaryPrimitives.WriteInt64BigEndian(into[SessionBytes..], number);
     }
 
-    public static bool IsAnswerOf(ReadOnlySpan<byte> key, long session, out long number)
-    {
-        number = 0;
-        if (key.Length != AnswerBytes || key[0] != Internal || key[1] != Session
-            || BinaryPrimitives.ReadInt64BigEndian(key[2..]) != session) return false;
-        number = BinaryPrimitives.ReadInt64BigEndian(key[SessionBytes..]);
-        return true;
-    }
+    public static bool IsAnswer(ReadOnlySpan<byte> key) => key.Length == AnswerBytes && key[0] == Internal && key[1] == Session;
+
+    public static long SessionOf(ReadOnlySpan<byte> answer) => BinaryPrimitives.ReadInt64BigEndian(answer[2..]);
+
+    public static long NumberOf(ReadOnlySpan<byte> answer) => BinaryPrimitives.ReadInt64BigEndian(answer[SessionBytes..]);
 }

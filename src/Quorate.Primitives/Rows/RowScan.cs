@@ -17,7 +17,7 @@ internal ref struct RowScan
     /// <param name="key">The full key at which a forward scan begins. A backward scan begins just before it.</param>
     internal RowScan(Rows rows, RowTable applied, PendingRows? pending, ReadOnlySpan<byte> key, bool backwards)
     {
-        (_rows, _applied, _pending, _backwards) = (rows, applied, pending?.Rows, backwards);
+        (_rows, _applied, _pending, _backwards) = (rows, applied, pending?.InKeyOrder(), backwards);
         _a = applied.Seek(key);
         if (_pending is not null) _p = _pending.Seek(key);
         _locked = rows.Locks is { } locks ? locks.Next(rows, key, backwards) : default;

@@ -180,44 +180,26 @@ internal sealed partial class RowStore
         if (_rows.FirstOwned(session) is not 0 and var owned) return owned;
         Span<byte> key = stackalloc byte[RowKeys.SessionBytes];
         RowKeys.WriteSession(key, session);
-        return _rows.At(_rows.Seek(key)) is not 0 and var kept && _rows.Key(kept).StartsWith(key) ? kept : 0;
+        return _rows.Find(key) is not 0 and var last ? last : _rows.Answers.Of(session) is [var kept, ..] ? kept.Row : 0;
     }
 
     /// <summary>Checks whether the answer of a command that changed nothing is kept. A client repeats a command that has none.</summary>
     private bool IsKeptUnchanged(ReadOnlySpan<byte> answer) => answer.Length <= LargeAnswers.KeptBytes || Level < RulesLevel.V1;
 
-    /// <summary>Removes the confirmed responses after a session's row, in batches because a removal invalidates a cursor.</summary>
-    private void RemoveConfirmed(in ApplyContext context, int sessionRow, ReadOnlySpan<byte> firstKey, long confirmed)
-    {
-        Span<int> batch = stackalloc int[32];
-        for (int count = batch.Length; count == batch.Length;)
-        {
-            count = 0;
-            var cursor = sessionRow == 0 ? _rows.Seek(firstKey) : _rows.Next(_rows.Locate(sessionRow));
-            for (; count < batch.Length && _rows.At(cursor) is not 0 and var row; cursor = _rows.Next(cursor))
-            {
-                if (!RowKeys.IsAnswerOf(_rows.Key(row), context.Session, out long kept) || kept > confirmed) break;
-                batch[count++] = row;
-            }
-            foreach (int row in batch[..count]) Remove(row, context.Zxid);
-        }
-    }
-
     private void RecordAnswer(in ApplyContext context, long number, long confirmed, ReadOnlySpan<byte> answer)
     {
-        Span<byte> key = stackalloc byte[RowKeys.AnswerBytes];
-        RowKeys.WriteAnswer(key, context.Session, 0);
-        int session = _rows.Find(key[..RowKeys.SessionBytes]);
-        RemoveConfirmed(context, session, key, confirmed);
+        for (int left = _rows.CountConfirmed(context.Session, confirmed); left > 0; left--)
+            Remove(_rows.Answers.Of(context.Session)[0].Row, context.Zxid);
         if (number <= 0) return;
+        Span<byte> key = stackalloc byte[RowKeys.AnswerBytes];
+        RowKeys.WriteAnswer(key, context.Session, number);
+        int session = _rows.Find(key[..RowKeys.SessionBytes]);
         Span<byte> last = stackalloc byte[8];
         BinaryPrimitives.WriteInt64LittleEndian(last, number);
         if (session == 0) Insert(key[..RowKeys.SessionBytes], last, context.Zxid, context.Zxid, 0, RowFlags.None);
         else Change(session, RowChanges.Value, last, context.Zxid, 0, RowFlags.None);
         bool isKept = !answer.IsEmpty; // otherwise it only confirmed, or can be repeated
         Mutants.Swap(Mutant.SpaceAnswerNotKept, ref isKept, false);
-        if (!isKept) return;
-        RowKeys.WriteAnswer(key, context.Session, number);
-        Insert(key, answer, context.Zxid, context.Zxid, 0, RowFlags.None);
+        if (isKept) Insert(key, answer, context.Zxid, context.Zxid, 0, RowFlags.None);
     }
 }

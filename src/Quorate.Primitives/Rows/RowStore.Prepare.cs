@@ -231,7 +231,7 @@ internal sealed partial class RowStore
     // ---- The due list
 
     /// <summary>Checks whether a row has expired or awaits its primitive's notification, and no request for that is in flight.</summary>
-    internal bool HasDue(long clockMillis) => IsTimeDue(RunningAt(clockMillis)) | IsDue(_rows.At(FirstDue()));
+    internal bool HasDue(long clockMillis) => IsTimeDue(RunningAt(clockMillis)) || (_rows.DueRows > 0 && IsDue(_rows.At(FirstDue())));
 
     /// <summary>Adds up to <paramref name="max"/> requests, each of which notifies a primitive of one row that ended.</summary>
     internal void CollectDue(int max, List<byte[]> requests)

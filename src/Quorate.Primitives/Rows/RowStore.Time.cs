@@ -37,7 +37,7 @@ internal sealed partial class RowStore
 
     internal bool HasExpiringRows => _rows.AtExpiring(_rows.FirstExpiring) != 0;
 
-    internal long WrittenRunning => _rows.Find(RowKeys.RunningTime) is not 0 and var row
+    internal long WrittenRunning => _rows.RunningTimeRow is not 0 and var row
         ? BinaryPrimitives.ReadInt64LittleEndian(_rows.Value(row)) : 0;
 
     /// <summary>
@@ -207,7 +207,7 @@ internal sealed partial class RowStore
         int witnesses = context.Witnesses;
         Mutants.Swap(Mutant.LifeEndedByOneThatLies, ref witnesses, 1);
         if (witnesses == 1) return asked;
-        if (_rows.Find(RowKeys.RunningTime) is not 0 and var row)
+        if (_rows.RunningTimeRow is not 0 and var row)
             for (var stored = _rows.Value(row)[TimeBytes..]; stored.Length >= TimeReportBytes; stored = stored[TimeReportBytes..])
                 if (stored[0] != context.Member) _timeReports.Add((stored[0], BinaryPrimitives.ReadInt64LittleEndian(stored[1..])));
         _timeReports.Add((context.Member, asked));

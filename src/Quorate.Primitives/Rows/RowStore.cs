@@ -159,29 +159,22 @@ internal sealed partial class RowStore
     /// </summary>
     public void WriteUnconfirmed(long session, long confirmed, ByteWriter into)
     {
-        int at = into.Length, count = 0;
-        into.Int32(0);
-        Span<byte> key = stackalloc byte[RowKeys.AnswerBytes];
-        RowKeys.WriteAnswer(key, session, Math.Max(confirmed, 0) + 1);
-        for (var cursor = _rows.Seek(key); _rows.At(cursor) is not 0 and var row; cursor = _rows.Next(cursor))
+        var answers = _rows.Answers.From(session, Math.Max(confirmed, 0) + 1);
+        into.Int32(answers.Length);
+        foreach (var (number, row) in answers)
         {
-            if (!RowKeys.IsAnswerOf(_rows.Key(row), session, out long number)) break;
             into.Int64(number);
             into.Int64(_rows[row].Version);
             into.Sized(_rows.Value(row));
-            count++;
         }
-        into.PatchInt32(at, count);
     }
 
     /// <summary>Finds the first answer that is kept for a session's command with this number or a higher one.</summary>
     public bool TryFindAnswer(long session, long from, out long number, out int bytes)
     {
-        Span<byte> key = stackalloc byte[RowKeys.AnswerBytes];
-        RowKeys.WriteAnswer(key, session, from);
-        int row = _rows.At(_rows.Seek(key));
-        (number, bytes) = (0, row == 0 ? 0 : _rows[row].ValueLength);
-        return row != 0 && RowKeys.IsAnswerOf(_rows.Key(row), session, out number);
+        var answers = _rows.Answers.From(session, from);
+        (number, bytes) = answers is [var first, ..] ? (first.Number, _rows[first.Row].ValueLength) : default;
+        return !answers.IsEmpty;
     }
 
     /// <summary>Gets the rows of one primitive as applied here, for the member's own work: without a budget, and ignoring locks.</summary>
@@ -192,6 +185,12 @@ internal sealed partial class RowStore
     }
 
     internal int Count => _rows.Count;
+
+    /// <inheritdoc cref="RowTable.Changes"/>
+    internal long Changes => _rows.Changes;
+
+    /// <summary>Gets the number of binary searches in the key orders of the applied and the pending rows.</summary>
+    internal long Searches => _rows.Searches + _pending.Rows.Searches;
 
     internal int PendingCount => _pending.Count;
 

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics.X86;
 using Quorate.Primitives.Inventory;
 using Quorate.Primitives.Tree;
 using Quorate.Wire;
@@ -25,13 +27,14 @@ internal sealed class RowTable : IMeasuredState
     private readonly SortedRows<AllRows> _order;
     private readonly SortedRows<RowsByOwner>? _owned;
     private readonly SortedRows<RowsByExpiry>? _expiring;
+    private readonly AnswerIndex? _answers;
     private SortedRows<RowsByBucket>? _buckets;
     private int _free;
     private int _indexed; // the highest limit before shrinking: the index and the orders keep that size until they are rebuilt
     private bool _isShrinking;
     private long _coordination;
 
-    /// <param name="findsEnds">Whether rows are also ordered by owner and by expiry.</param>
+    /// <param name="findsEnds">Whether rows are also ordered by owner and by expiry, and the table has <see cref="Answers"/>.</param>
     /// <param name="tracksSizes">Whether the table has <see cref="Sizes"/>. It then must not use <see cref="SetPiece"/>.</param>
     public RowTable(bool findsEnds, bool tracksSizes = false)
     {
@@ -39,13 +42,32 @@ internal sealed class RowTable : IMeasuredState
         _index = new HashIndex<StoredRow>(_rows);
         _order = new SortedRows<AllRows>(_rows, _bytes);
         if (!findsEnds) return;
+        _answers = new AnswerIndex();
         _owned = new SortedRows<RowsByOwner>(_rows, _bytes);
         _expiring = new SortedRows<RowsByExpiry>(_rows, _bytes);
     }
 
     public PrimitiveSizes? Sizes { get; }
 
+    /// <summary>Gets the rows of kept responses. They are not in the key order, so <see cref="Seek"/> passes over them.</summary>
+    public AnswerIndex Answers => _answers!;
+
     public int Count { get; private set; }
+
+    /// <summary>Gets a number that grows when a row is added or removed, and with each <see cref="SetValue"/>.</summary>
+    public long Changes { get; private set; }
+
+    /// <summary>Gets the number of binary searches in the key order so far.</summary>
+    public long Searches => _order.Searches;
+
+    /// <summary>Gets the row of <see cref="RowKeys.WasUsed"/>, or 0. Every command reads it.</summary>
+    public int WasUsedRow { get; private set; }
+
+    /// <summary>Gets the row of <see cref="RowKeys.RunningTime"/>, or 0. Every command reads it.</summary>
+    public int RunningTimeRow { get; private set; }
+
+    /// <summary>Gets the number of rows on the due list.</summary>
+    public int DueRows { get; private set; }
 
     /// <summary>Gets the number of rows that record the locks of prepared transactions (Transactions/RowLocks.cs).</summary>
     public int Locks { get; private set; }
@@ -107,9 +129,9 @@ internal sealed class RowTable : IMeasuredState
         {
             int to = _free;
             _free = _rows[to].Next;
-            Unindex(last);
+            Unindex(last, Key(last));
             _rows[to] = r;
-            Index(to);
+            Index(to, Key(to));
         }
         else if (last == _free) _free = r.Next;
         else
@@ -124,26 +146,43 @@ internal sealed class RowTable : IMeasuredState
     private void Reindex()
     {
         ClearIndexes();
-        for (int row = 1; row < Limit; row++) Index(row);
+        for (int row = 1; row < Limit; row++) Index(row, Key(row));
     }
 
-    private void Index(int row)
+    private void Index(int row, ReadOnlySpan<byte> key, bool isOrdered = true)
     {
-        _index.Add(row);
-        _order.Add(row);
-        if (_rows[row].Owner != 0) _owned?.Add(row);
-        if (_rows[row].ExpiresAt != 0) _expiring?.Add(row);
+        if (IsAnswer(key)) _answers!.Add(RowKeys.SessionOf(key), new KeptAnswer(RowKeys.NumberOf(key), row));
+        else
+        {
+            _index.Add(row);
+            if (isOrdered) _order.Add(row);
+            if (RowKeys.IsWasUsed(key)) WasUsedRow = row;
+            if (RowKeys.IsRunningTime(key)) RunningTimeRow = row;
+        }
+        ref var r = ref _rows[row];
+        if (r.Owner != 0) _owned?.Add(row);
+        if (r.ExpiresAt != 0) _expiring?.Add(row);
         _buckets?.Add(row);
     }
 
-    private void Unindex(int row)
+    private void Unindex(int row, ReadOnlySpan<byte> key, bool isOrdered = true)
     {
-        _index.Remove(row);
-        _order.Remove(row);
-        if (_rows[row].Owner != 0) _owned?.Remove(row);
-        if (_rows[row].ExpiresAt != 0) _expiring?.Remove(row);
+        if (IsAnswer(key)) _answers!.Remove(RowKeys.SessionOf(key), new KeptAnswer(RowKeys.NumberOf(key), row));
+        else
+        {
+            _index.Remove(row);
+            if (isOrdered) _order.Remove(row);
+            if (row == WasUsedRow) WasUsedRow = 0;
+            if (row == RunningTimeRow) RunningTimeRow = 0;
+        }
+        ref var r = ref _rows[row];
+        if (r.Owner != 0) _owned?.Remove(row);
+        if (r.ExpiresAt != 0) _expiring?.Remove(row);
         _buckets?.Remove(row);
     }
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private bool IsAnswer(ReadOnlySpan<byte> key) => RowKeys.IsAnswer(key) && _answers is not null;
 
     private void ClearIndexes()
     {
@@ -152,15 +191,15 @@ internal sealed class RowTable : IMeasuredState
         _owned?.Clear();
         _expiring?.Clear();
         _buckets?.Clear();
-        _indexed = 0;
+        _answers?.Clear();
+        _indexed = WasUsedRow = RunningTimeRow = 0;
     }
 
     /// <summary>Returns the bytes of a row of a session, a lock, a barrier, a decision or the row store itself, and 0 for data.</summary>
-    private long CoordinationOf(int row)
+    private long CoordinationOf(in StoredRow r, ReadOnlySpan<byte> key)
     {
-        ref var r = ref _rows[row];
         bool coordinates = _owned is not null && (r.Owner != 0
-            || Key(row) is [<= (byte)PrimitiveKind.Election or (byte)PrimitiveKind.Barrier or (byte)PrimitiveKind.Transaction, ..]);
+            || key is [<= (byte)PrimitiveKind.Election or (byte)PrimitiveKind.Barrier or (byte)PrimitiveKind.Transaction, ..]);
         return coordinates ? RowMemory + r.KeyLength + r.ValueLength : 0;
     }
 
@@ -168,24 +207,62 @@ internal sealed class RowTable : IMeasuredState
 
     public bool IsInUse(int row) => _rows.IsCovered(row) && (_rows[row].Flags & RowFlags.InUse) != 0;
 
-    public ReadOnlySpan<byte> Key(int row) => _bytes.Span(_rows[row].Key, _rows[row].KeyLength);
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public ReadOnlySpan<byte> Key(int row)
+    {
+        ref var r = ref _rows[row];
+        return _bytes.Span(r.Key, r.KeyLength);
+    }
 
-    public ReadOnlySpan<byte> Value(int row) => _bytes.Span(_rows[row].Value, _rows[row].ValueLength);
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    public ReadOnlySpan<byte> Value(int row)
+    {
+        ref var r = ref _rows[row];
+        return _bytes.Span(r.Value, r.ValueLength);
+    }
 
     public int Find(ReadOnlySpan<byte> key)
     {
         if (Count == 0) return 0;
+        if (IsAnswer(key)) return Answers.Find(RowKeys.SessionOf(key), RowKeys.NumberOf(key));
         ulong hash = Hash64.Of(key, 0);
         int probe = 0;
         while (_index.Find(hash, ref probe) is not 0 and var row)
+        {
+            Prefetch(Value(row));
             if (Key(row).SequenceEqual(key)) return row;
+        }
         return 0;
+    }
+
+    /// <summary>Counts a session's responses up to a number, and loads them into the cache together, ahead of their removal.</summary>
+    public int CountConfirmed(long session, long confirmed)
+    {
+        int count = 0;
+        foreach (var (number, row) in Answers.Of(session))
+        {
+            if (number > confirmed) break;
+            Prefetch(Key(row));
+            Prefetch(Value(row));
+            count++;
+        }
+        return count;
+    }
+
+    /// <summary>Starts to load both ends of the bytes, so that these cache misses overlap with others.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private static unsafe void Prefetch(ReadOnlySpan<byte> bytes)
+    {
+        if (!Sse.IsSupported || bytes.IsEmpty) return;
+        fixed (byte* first = bytes)
+        {
+            Sse.Prefetch0(first);
+            Sse.Prefetch0(first + bytes.Length - 1);
+        }
     }
 
     /// <summary>Returns the position of the first row at or after this key. Adding or removing a row invalidates positions.</summary>
     public SortedRows<AllRows>.Cursor Seek(ReadOnlySpan<byte> key) => _order.Seek(0, key);
-
-    public SortedRows<AllRows>.Cursor Locate(int row) => _order.Locate(row);
 
     public int At(SortedRows<AllRows>.Cursor cursor) => _order.At(cursor);
 
@@ -221,7 +298,8 @@ internal sealed class RowTable : IMeasuredState
     public void OrderBuckets()
     {
         _buckets = new SortedRows<RowsByBucket>(_rows, _bytes);
-        for (var cursor = _order.Seek(0, default); _order.At(cursor) is not 0 and var row; cursor = _order.Next(cursor)) _buckets.Add(row);
+        for (int row = 1; row < Limit; row++)
+            if (IsInUse(row)) _buckets.Add(row);
     }
 
     public SortedRows<RowsByBucket>.Cursor SeekBucket(int bucket) => _buckets!.Seek(bucket, default);
@@ -231,7 +309,8 @@ internal sealed class RowTable : IMeasuredState
     public SortedRows<RowsByBucket>.Cursor NextInBuckets(SortedRows<RowsByBucket>.Cursor cursor) => _buckets!.Next(cursor);
 
     /// <summary>Adds a row. The caller sets its versions, flags and expiry.</summary>
-    public int Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long owner)
+    /// <param name="isOrdered">Whether the row enters the key order now. It must in a table that has sizes or shrinks.</param>
+    public int Add(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, long owner, bool isOrdered = true)
     {
         int row = _free;
         if (row != 0) _free = _rows[row].Next;
@@ -242,25 +321,36 @@ internal sealed class RowTable : IMeasuredState
             Value = _bytes.Store(value), ValueLength = value.Length,
             Owner = owner, Flags = RowFlags.InUse,
         };
-        Index(row);
-        Sizes?.OnAdded(row);
-        Sizes?.Examine(_order.AddedAtLeafEnd);
-        Sizes?.Examine(_order.FirstAfterSplit);
+        Index(row, key, isOrdered);
+        if (Sizes is not null && !IsAnswer(key))
+        {
+            Sizes.OnAdded(row);
+            Sizes.Examine(_order.AddedAtLeafEnd);
+            Sizes.Examine(_order.FirstAfterSplit);
+        }
         Count++;
+        Changes++;
         if (RowKeys.IsLock(key)) Locks++;
+        if (RowKeys.IsDue(key)) DueRows++;
         Bytes += key.Length + value.Length;
-        _coordination += CoordinationOf(row);
+        _coordination += CoordinationOf(_rows[row], key);
         return row;
     }
 
-    public void Remove(int row)
+    /// <summary>Inserts a row into the key order, after it was added without that.</summary>
+    public void Order(int row) => _order.Add(row);
+
+    public void Remove(int row, bool isOrdered = true)
     {
         ref var r = ref _rows[row];
-        if (RowKeys.IsLock(Key(row))) Locks--;
-        Sizes?.OnRemoving(row);
-        Unindex(row);
+        var key = Key(row);
+        if (RowKeys.IsLock(key)) Locks--;
+        if (RowKeys.IsDue(key)) DueRows--;
+        if (!IsAnswer(key)) Sizes?.OnRemoving(row);
+        Unindex(row, key, isOrdered);
         Bytes -= r.KeyLength + r.ValueLength;
-        _coordination -= CoordinationOf(row);
+        _coordination -= CoordinationOf(r, key);
+        Changes++;
         Count--;
         _bytes.Free(r.Key, r.KeyLength);
         _bytes.Free(r.Value, r.ValueLength);
@@ -273,8 +363,9 @@ internal sealed class RowTable : IMeasuredState
     {
         ref var r = ref _rows[row];
         Sizes?.OnReplacing(row, value);
+        Changes++;
         Bytes += value.Length - r.ValueLength;
-        if (value.Length != r.ValueLength && CoordinationOf(row) > 0) _coordination += value.Length - r.ValueLength;
+        if (value.Length != r.ValueLength && CoordinationOf(r, Key(row)) > 0) _coordination += value.Length - r.ValueLength;
         r.Value = _bytes.Replace(r.Value, r.ValueLength, value);
         r.ValueLength = value.Length;
     }
@@ -297,9 +388,9 @@ internal sealed class RowTable : IMeasuredState
         ref var r = ref _rows[row];
         if (r.Owner == owner) return;
         if (r.Owner != 0) _owned?.Remove(row);
-        _coordination -= CoordinationOf(row);
+        _coordination -= CoordinationOf(r, Key(row));
         r.Owner = owner;
-        _coordination += CoordinationOf(row);
+        _coordination += CoordinationOf(r, Key(row));
         if (owner != 0) _owned?.Add(row);
     }
 
@@ -318,7 +409,8 @@ internal sealed class RowTable : IMeasuredState
         Sizes?.Clear();
         ClearIndexes();
         _isShrinking = false;
-        _free = Count = Locks = 0;
+        _free = Count = Locks = DueRows = 0;
+        Changes++;
         Bytes = _coordination = 0;
     }
 }

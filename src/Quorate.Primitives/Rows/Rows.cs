@@ -98,7 +98,7 @@ internal sealed class Rows
     public RulesLevel Level => !_reads && LevelIn(_pending.Rows) is not RulesLevel.Initial and var raised ? raised : LevelIn(_applied);
 
     internal static RulesLevel LevelIn(RowTable table) =>
-        table.Find(RowKeys.WasUsed) is not 0 and var row && table.Value(row) is [var level] ? (RulesLevel)level : RulesLevel.Initial;
+        table.WasUsedRow is not 0 and var row && table.Value(row) is [var level] ? (RulesLevel)level : RulesLevel.Initial;
 
     /// <summary>Gets or sets the partition's <see cref="RowKeys.LastItemId"/> in a command. It is 0 if it was never set.</summary>
     internal long LastItemId
@@ -163,7 +163,7 @@ internal sealed class Rows
     public long RemainingMillisOf(in Row row)
     {
         if (row.TtlMillis == 0) return 0;
-        long logged = _applied.Find(RowKeys.RunningTime) is not 0 and var time ? new ByteReader(_applied.Value(time)).Int64() : 0;
+        long logged = _applied.RunningTimeRow is not 0 and var time ? new ByteReader(_applied.Value(time)).Int64() : 0;
         return Math.Clamp(row.ExpiresAt - logged, 1, row.TtlMillis);
     }
 

@@ -14,23 +14,16 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     private const int LeafWidth = 64;
     private const int Fanout = 32;
     private const int MaxLevels = 16;
-    private const int HintCount = 512;
     private readonly Nodes _nodes = new();
     private int _root, _free, _levels;
 
     /// <summary>The leaf in which the last search ended, or 0. Rows are often removed right after they were found.</summary>
     private int _sought;
 
-    /// <summary>The leaves in which <see cref="Locate"/> last found rows, by the low bits of the row number. Any may be outdated.</summary>
-    private int[]? _hints;
-
     /// <summary>A leaf holds row numbers. An inner node holds children, and from slot <see cref="Fanout"/> on their first rows.</summary>
     private struct Node
     {
         public int Count, Next, Previous;
-
-        /// <summary>Whether a search has ended here since the node was allocated, which proves that it is a leaf.</summary>
-        public bool IsHinted;
         public Slots Slots;
     }
 
@@ -63,6 +56,9 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
             _last = 0;
         }
     }
+
+    /// <summary>Gets the number of binary searches in nodes so far.</summary>
+    public long Searches { get; private set; }
 
     /// <summary>A position in the order. It is valid until the order changes.</summary>
     public readonly record struct Cursor(int Leaf, int Slot);
@@ -106,18 +102,6 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         return slot < leaf.Count ? new Cursor(node, slot) : new Cursor(leaf.Next, 0);
     }
 
-    /// <summary>Returns the position of a row that is in the order. Locating the same row again usually compares no keys.</summary>
-    public Cursor Locate(int row)
-    {
-        ref int hint = ref (_hints ??= new int[HintCount])[row % HintCount];
-        ref var leaf = ref _nodes[hint];
-        if (leaf.IsHinted && ((Span<int>)leaf.Slots)[..leaf.Count].IndexOf(row) is >= 0 and var slot)
-            return new Cursor(_sought = hint, slot);
-        var cursor = Seek(TGroup.Of(rows[row]), KeyOf(row));
-        _nodes[hint = cursor.Leaf].IsHinted = true;
-        return cursor;
-    }
-
     /// <summary>Gets the row of the last <see cref="Add(int)"/> if it ends a leaf that another leaf follows, and otherwise 0.</summary>
     public int AddedAtLeafEnd { get; private set; }
 
@@ -127,7 +111,6 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     public void Add(int row)
     {
         AddedAtLeafEnd = FirstAfterSplit = 0;
-        if (TryAddToSought(row)) return;
         if (_root == 0)
         {
             _root = AllocateNode();
@@ -166,20 +149,6 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     {
         _nodes.Clear();
         _root = _free = _levels = _sought = 0;
-        _hints = null;
-    }
-
-    /// <summary>Adds a row to the leaf of a located row if it belongs between two of the leaf's rows, and the leaf is not full.</summary>
-    private bool TryAddToSought(int row)
-    {
-        if (_sought == 0) return false;
-        ref var leaf = ref _nodes[_sought];
-        if (!leaf.IsHinted || leaf.Count == LeafWidth) return false;
-        int slot = LowerBound(ref leaf, 0, TGroup.Of(rows[row]), KeyOf(row), orEqual: false);
-        bool belongs = slot > 0 && slot < leaf.Count;
-        if (belongs) Insert(_sought, slot, row, 0, LeafWidth);
-        _sought = 0; // the next row is probably unrelated
-        return belongs;
     }
 
     /// <summary>Removes a row without a search if no other node changes: its leaf keeps its first row, and is not merged.</summary>
@@ -214,6 +183,7 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     /// <summary>Counts the node's rows that precede the key, or with <paramref name="orEqual"/> also equal it.</summary>
     private int LowerBound(ref Node node, int from, long group, ReadOnlySpan<byte> key, bool orEqual)
     {
+        Searches++;
         int low = 0, high = node.Count;
         while (low < high)
         {

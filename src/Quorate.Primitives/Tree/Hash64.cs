@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
+using System.Runtime.Intrinsics.X86;
 
 namespace Quorate.Primitives.Tree;
 
@@ -40,6 +41,7 @@ internal static class Hash64
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
     private static ulong Fold(ulong a, ulong b)
     {
+        if (Bmi2.X64.IsSupported) return Bmi2.X64.MultiplyNoFlags(a, b) ^ (a * b); // BigMul passes the low half through memory
         ulong high = Math.BigMul(a, b, out ulong low);
         return high ^ low;
     }

@@ -16,7 +16,7 @@ internal sealed class CatalogView(RowStore space) : ICatalog
     private IReadOnlyList<GroupRow> _groups = [];
     private readonly SortedDictionary<int, byte[]> _views = [];
     private readonly UnfinishedDecisions _unfinished = new(space);
-    private long _version;
+    private long _version, _seenChanges;
 
     public long Version
     {
@@ -61,6 +61,8 @@ internal sealed class CatalogView(RowStore space) : ICatalog
 
     private void Refresh()
     {
+        if (_seenChanges == space.Changes) return;
+        _seenChanges = space.Changes;
         if (!space.TryGetRow(PrimitiveKind.Groups, GroupRow.CatalogKey, default, out var row) || row.Version == _version) return;
         long version = row.Version;
         var head = CatalogHead.Read(row.Value);

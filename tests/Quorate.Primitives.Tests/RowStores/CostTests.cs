@@ -118,6 +118,16 @@ public sealed class CostTests(ITestOutputHelper output) : IApplySink
         output.WriteLine($"{watch.Elapsed.TotalMicroseconds / 50_000:0.00} us a set, prepared and applied, and a get");
     }
 
+    [Fact]
+    public void Overwriting_an_entry_and_checking_for_due_work_never_search_a_key_order()
+    {
+        SetAndGet(1_024);
+        long before = _machine.Store.Searches;
+        SetAndGet(1_024);
+        Assert.False(_machine.Store.HasDue(_zxid));
+        Assert.Equal(before, _machine.Store.Searches);
+    }
+
     /// <summary>A function may look at so many rows as wait here: one that walked along the line would be refused.</summary>
     [Fact]
     public void A_hundred_thousand_wait_and_each_command_looks_at_a_few()

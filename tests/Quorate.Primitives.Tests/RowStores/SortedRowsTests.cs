@@ -28,8 +28,7 @@ public sealed class SortedRowsTests
             bool grows = prng.Below(10) < (i < steps / 2 ? 7 : 3);
             int row = table.Find(KeyOf(key, 3));
             Assert.Equal(model.ContainsKey(key), row != 0);
-            if (table.Seek(KeyOf(key - prng.Below(50), 3)) is var near && table.At(near) != 0 && prng.Chance(0.5))
-                Assert.Equal(near, table.Locate(table.At(near))); // its hint is often outdated, and the next change is often in its leaf
+            table.Seek(KeyOf(key - prng.Below(50), 3)); // a removal first tries the leaf of the last search
             if (grows && row == 0)
             {
                 long owner = prng.Below(4);
