@@ -1,5 +1,4 @@
 using System.Runtime.CompilerServices;
-using System.Runtime.Intrinsics.X86;
 using Quorate.Primitives.Inventory;
 using Quorate.Primitives.Tree;
 using Quorate.Wire;
@@ -229,7 +228,7 @@ internal sealed class RowTable : IMeasuredState
         int probe = 0;
         while (_index.Find(hash, ref probe) is not 0 and var row)
         {
-            Prefetch(Value(row));
+            Prefetch.Bytes(Value(row));
             if (Key(row).SequenceEqual(key)) return row;
         }
         return 0;
@@ -242,23 +241,11 @@ internal sealed class RowTable : IMeasuredState
         foreach (var (number, row) in Answers.Of(session))
         {
             if (number > confirmed) break;
-            Prefetch(Key(row));
-            Prefetch(Value(row));
+            Prefetch.Bytes(Key(row));
+            Prefetch.Bytes(Value(row));
             count++;
         }
         return count;
-    }
-
-    /// <summary>Starts to load both ends of the bytes, so that these cache misses overlap with others.</summary>
-    [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static unsafe void Prefetch(ReadOnlySpan<byte> bytes)
-    {
-        if (!Sse.IsSupported || bytes.IsEmpty) return;
-        fixed (byte* first = bytes)
-        {
-            Sse.Prefetch0(first);
-            Sse.Prefetch0(first + bytes.Length - 1);
-        }
     }
 
     /// <summary>Returns the position of the first row at or after this key. Adding or removing a row invalidates positions.</summary>
