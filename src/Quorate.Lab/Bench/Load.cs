@@ -65,6 +65,12 @@ internal sealed class Load(LoadOptions options)
 
     public async Task RunAsync(CancellationToken cancelled)
     {
+        if (options is { IsPolled: true, Tls: null })
+        {
+            await Task.Factory.StartNew(
+                () => Poll(cancelled), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            return;
+        }
         using var stop = cancelled.Register(Stop);
         await Task.WhenAll(_loops.Select(l => Task.Run(l.RunAsync, CancellationToken.None)));
     }
@@ -90,6 +96,29 @@ internal sealed class Load(LoadOptions options)
         await stop.CancelAsync();
         await running;
         return Result(ops, elapsed);
+    }
+
+    /// <summary>Runs all loops on the calling thread. Throws if a connection fails.</summary>
+    private void Poll(CancellationToken cancelled)
+    {
+        var loops = _loops.ToDictionary(static loop => loop.Socket);
+        var ready = new List<Socket>();
+        try
+        {
+            foreach (var loop in _loops) loop.Begin();
+            foreach (var loop in _loops) loop.Flush();
+            while (!cancelled.IsCancellationRequested)
+            {
+                ready.Clear();
+                ready.AddRange(loops.Keys);
+                Socket.Select(ready, null, null, TimeSpan.FromMilliseconds(100));
+                foreach (var socket in ready) loops[socket].Exchange();
+            }
+        }
+        finally
+        {
+            Stop();
+        }
     }
 
     private LoadResult Result(long ops, double elapsed)
@@ -131,26 +160,40 @@ internal sealed class Load(LoadOptions options)
         private byte[] _in = new byte[256 * 1024];
         private Prng _prng = new(number + 1);
         private int _have, _xid = 1_000_000;
-        private long _lastZxid;
+        private long _lastZxid, _lastReceived;
+
+        public Socket Socket => connection.Socket;
 
         public void Close() => connection.Dispose();
+
+        public void Begin()
+        {
+            for (int i = 0; i < options.Pipeline; i++) Enqueue();
+            _lastReceived = Stopwatch.GetTimestamp();
+        }
+
+        /// <summary>Reads the replies that have arrived, and sends a new request for each.</summary>
+        public void Exchange()
+        {
+            TakeReplies(Socket.Receive(_in.AsSpan(_have)));
+            Flush();
+        }
+
+        public void Flush()
+        {
+            for (int sent = 0; sent < _out.Length;) sent += Socket.Send(_out.Written[sent..]);
+            _out.Clear();
+        }
 
         public async Task RunAsync()
         {
             try
             {
-                for (int i = 0; i < options.Pipeline; i++) Enqueue();
+                Begin();
                 await FlushAsync();
-                long last = Stopwatch.GetTimestamp();
                 while (!load._stopping)
                 {
-                    int n = await connection.ReceiveAsync(_in.AsMemory(_have));
-                    if (n == 0) throw new IOException("the server closed the connection");
-                    _have += n;
-                    long now = Stopwatch.GetTimestamp();
-                    if (load._measuring) LongestGap = Math.Max(LongestGap, LatencyTable.Nanos(now - last));
-                    last = now;
-                    TakeReplies(now);
+                    TakeReplies(await connection.ReceiveAsync(_in.AsMemory(_have)));
                     await FlushAsync();
                 }
             }
@@ -162,8 +205,13 @@ internal sealed class Load(LoadOptions options)
             }
         }
 
-        private void TakeReplies(long now)
+        private void TakeReplies(int received)
         {
+            if (received == 0) throw new IOException("the server closed the connection");
+            _have += received;
+            long now = Stopwatch.GetTimestamp();
+            if (load._measuring) LongestGap = Math.Max(LongestGap, LatencyTable.Nanos(now - _lastReceived));
+            _lastReceived = now;
             int at = 0;
             for (int length; (length = RawRequests.FrameLength(_in.AsSpan(at, _have - at))) > 0; at += length) TakeReply(_in.AsSpan(at, length), now);
             _have -= at;

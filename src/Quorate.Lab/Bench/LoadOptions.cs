@@ -20,6 +20,9 @@ internal sealed record LoadOptions
     public double WarmSeconds { get; init; } = 2;
     public string Root { get; init; } = "/bench";
 
+    /// <summary>Gets whether one thread polls all connections, which leaves more CPU time to local servers. Ignored with TLS.</summary>
+    public bool IsPolled { get; init; }
+
     /// <summary>Parses a mode with an optional size, such as "set100" or "mix". Returns null if the text is invalid.</summary>
     public static (LoadMode Mode, int? Size)? Parse(string text)
     {

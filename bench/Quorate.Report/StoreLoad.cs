@@ -1,32 +1,45 @@
 using System.Diagnostics;
 
-namespace Quorate.Beside;
+namespace Quorate.Report;
 
 /// <summary>A store of values by key that has locks, too, with <see cref="StoreLoad.Clients"/> clients.</summary>
 internal interface IStore : IAsyncDisposable
 {
     string Name { get; }
 
+    /// <summary>Gets a description of what is durable when the store replies.</summary>
+    string Durability { get; }
+
     Task SetAsync(int client, int key);
 
     Task GetAsync(int client, int key);
 
-    /// <summary>Waits for the one lock that there is. Disposed, it is given back.</summary>
+    /// <summary>Acquires the benchmark's lock. Disposing the result releases it.</summary>
     Task<IAsyncDisposable> LockAsync(int client);
 }
 
-internal sealed class StoreLoad(IStore store, double seconds)
+internal sealed class StoreLoad(IStore store, double seconds, CancellationToken cancelled)
 {
     public const int Clients = 30, Keys = 1000;
-    private const int Callers = 16, HandOvers = 100;
+    private const int Callers = 16;
 
-    /// <summary>What is set.</summary>
     public static byte[] Value { get; } = new byte[100];
 
-    /// <summary>So many a second, by many callers on each client.</summary>
+    /// <summary>Throws unless a read returned a value of the length that was written.</summary>
+    public static void Verify(IStore store, long? length)
+    {
+        if (length != Value.Length) throw new IOException($"a read from {store.Name} returned {length ?? 0} of {Value.Length} bytes");
+    }
+
+    /// <summary>Calls an action for each number below a count, with the concurrency of the standard load.</summary>
+    public static Task ForEachAsync(int count, Func<int, Task> act, CancellationToken cancelled) => Parallel.ForAsync(0, count,
+        new ParallelOptions { MaxDegreeOfParallelism = Clients * Callers, CancellationToken = cancelled }, (i, _) => new(act(i)));
+
+    public Task FillAsync() => ForEachAsync(Keys, key => store.SetAsync(key % Clients, key), cancelled);
+
+    /// <summary>Measures calls per second, with many callers on each client.</summary>
     public async Task<double> ManyAsync(Func<int, int, Task> act)
     {
-        for (int key = 0; key < Keys; key++) await act(0, key);
         long done = 0, began = Stopwatch.GetTimestamp();
         await Task.WhenAll(Enumerable.Range(0, Clients * Callers).Select(caller => Task.Run(async () =>
         {
@@ -34,11 +47,11 @@ internal sealed class StoreLoad(IStore store, double seconds)
             for (int key = caller * 7; Stopwatch.GetElapsedTime(began).TotalSeconds < seconds; key++, mine++)
                 await act(caller % Clients, key % Keys);
             Interlocked.Add(ref done, mine);
-        })));
+        }))).WaitAsync(cancelled);
         return done / Stopwatch.GetElapsedTime(began).TotalSeconds;
     }
 
-    /// <summary>The median of one at a time, in microseconds.</summary>
+    /// <summary>Measures the median latency of sequential calls, in microseconds.</summary>
     public async Task<double> OneAsync(Func<Task> act)
     {
         var took = new List<double>();
@@ -49,31 +62,25 @@ internal sealed class StoreLoad(IStore store, double seconds)
             await act();
             took.Add(Stopwatch.GetElapsedTime(start).TotalMicroseconds);
         }
-        return Median(took);
+        return LatencyTable.Median(took);
     }
 
-    /// <summary>From the call that gives the lock back until the next one, who waits for it, has it.</summary>
-    public async Task<double> HandOverAsync()
+    /// <summary>Measures the median time from releasing a lock until the next waiter has it, in microseconds.</summary>
+    public async Task<double> HandoffAsync(int count)
     {
         var took = new List<double>();
         var held = await store.LockAsync(0);
-        for (int turn = 1; turn <= HandOvers; turn++)
+        for (int turn = 1; turn <= count; turn++)
         {
             var next = store.LockAsync(turn % Clients);
-            await Task.Delay(10); // it waits by then
+            await Task.Delay(10, cancelled); // let it join the wait queue
             long start = Stopwatch.GetTimestamp();
             var leaving = held.DisposeAsync();
-            held = await next;
+            held = await next.WaitAsync(cancelled);
             took.Add(Stopwatch.GetElapsedTime(start).TotalMicroseconds);
             await leaving;
         }
         await held.DisposeAsync();
-        return Median(took);
-    }
-
-    private static double Median(List<double> took)
-    {
-        took.Sort();
-        return took[took.Count / 2];
+        return LatencyTable.Median(took);
     }
 }

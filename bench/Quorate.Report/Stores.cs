@@ -8,36 +8,43 @@ using Npgsql;
 using StackExchange.Redis;
 using V3Lockpb;
 
-namespace Quorate.Beside;
+namespace Quorate.Report;
 
-internal sealed class QuorateStore(string connection) : IStore
+internal sealed class QuorateStore(string connection, string group = "default") : IStore
 {
-    private readonly QuorateClient[] _clients = [.. Enumerable.Range(0, StoreLoad.Clients).Select(_ => QuorateClient.Create(connection))];
+    private readonly BenchClients _clients = new(StoreLoad.Clients, _ => connection);
+    private readonly QuorateMap<int, byte[]>?[] _maps = new QuorateMap<int, byte[]>?[StoreLoad.Clients];
 
-    public string Name => "Quorate, three members";
+    public string Name => "Quorate";
 
-    public Task SetAsync(int client, int key) => _clients[client].GetMap<int, byte[]>("beside").SetAsync(key, StoreLoad.Value);
+    public string Durability => "values and locks, synced on two of three members";
 
-    public Task GetAsync(int client, int key) => _clients[client].GetMap<int, byte[]>("beside").GetAsync(key);
+    public Task SetAsync(int client, int key) => MapOf(client).SetAsync(key, StoreLoad.Value);
+
+    public async Task GetAsync(int client, int key) => StoreLoad.Verify(this, (await MapOf(client).GetAsync(key))?.Value.Length);
 
     public async Task<IAsyncDisposable> LockAsync(int client) => await _clients[client].GetLock("beside").AcquireAsync();
 
-    public async ValueTask DisposeAsync()
-    {
-        foreach (var client in _clients) await client.DisposeAsync();
-    }
+    public ValueTask DisposeAsync() => _clients.DisposeAsync();
+
+    /// <summary>Returns a client's map. In a partition group each client has its own, which spreads the load over the partitions.</summary>
+    private QuorateMap<int, byte[]> MapOf(int client) =>
+        _maps[client] ??= _clients[client].GetGroup(group).GetMap<int, byte[]>(group == "default" ? "bench" : $"bench{client}");
 }
 
 internal sealed class RedisStore(ConnectionMultiplexer[] clients) : IStore
 {
-    public string Name => "Redis, one server";
+    public string Name => "Redis";
+
+    public string Durability => "values and locks, synced on one server (`appendfsync always`)";
 
     public static async Task<RedisStore> OpenAsync(string connection) =>
         new(await Task.WhenAll(Enumerable.Range(0, StoreLoad.Clients).Select(_ => ConnectionMultiplexer.ConnectAsync(connection))));
 
     public Task SetAsync(int client, int key) => clients[client].GetDatabase().StringSetAsync(Key(key), StoreLoad.Value);
 
-    public Task GetAsync(int client, int key) => clients[client].GetDatabase().StringGetAsync(Key(key));
+    public async Task GetAsync(int client, int key) =>
+        StoreLoad.Verify(this, (await clients[client].GetDatabase().StringGetAsync(Key(key))).Length());
 
     public async Task<IAsyncDisposable> LockAsync(int client) =>
         await new RedisDistributedLock("beside", clients[client].GetDatabase()).AcquireAsync();
@@ -52,7 +59,9 @@ internal sealed class RedisStore(ConnectionMultiplexer[] clients) : IStore
 
 internal sealed class PostgresStore(NpgsqlDataSource database, string connection) : IStore
 {
-    public string Name => "PostgreSQL, one server";
+    public string Name => "PostgreSQL";
+
+    public string Durability => "values, synced on one server; advisory locks are only in memory";
 
     public static async Task<PostgresStore> OpenAsync(string connection)
     {
@@ -68,7 +77,7 @@ internal sealed class PostgresStore(NpgsqlDataSource database, string connection
     {
         await using var command = database.CreateCommand("SELECT value FROM beside WHERE key = $1");
         command.Parameters.AddWithValue(key);
-        await command.ExecuteScalarAsync();
+        StoreLoad.Verify(this, (await command.ExecuteScalarAsync() as byte[])?.Length);
     }
 
     public async Task<IAsyncDisposable> LockAsync(int client) =>
@@ -88,12 +97,15 @@ internal sealed class EtcdStore(string connection) : IStore
 {
     private readonly EtcdClient[] _clients = [.. Enumerable.Range(0, StoreLoad.Clients).Select(_ => new EtcdClient(connection))];
 
-    public string Name => "etcd, three members";
+    public string Name => "etcd";
+
+    public string Durability => "values and locks, synced on two of three members";
 
     public Task SetAsync(int client, int key) =>
         _clients[client].PutAsync(new PutRequest { Key = Key(key), Value = ByteString.CopyFrom(StoreLoad.Value) });
 
-    public Task GetAsync(int client, int key) => _clients[client].GetAsync(new RangeRequest { Key = Key(key) });
+    public async Task GetAsync(int client, int key) =>
+        StoreLoad.Verify(this, (await _clients[client].GetAsync(new RangeRequest { Key = Key(key) })).Kvs.FirstOrDefault()?.Value.Length);
 
     public async Task<IAsyncDisposable> LockAsync(int client)
     {

@@ -1,0 +1,57 @@
+using System.Text;
+
+namespace Quorate.Report;
+
+/// <summary>Collects the Markdown page and its plots. It also prints each line, so that a failed run loses no results.</summary>
+internal sealed class Page(string file)
+{
+    private readonly StringBuilder _text = new();
+    private readonly Dictionary<string, string> _plots = [];
+
+    public static string Number(double value) => Math.Abs(value) switch
+    {
+        >= 100 and < double.PositiveInfinity => $"{value:N0}",
+        >= 10 and < 100 => $"{value:0.0}",
+        < 10 => $"{value:0.00}",
+        _ => throw new IOException("a result is not a finite number, because a measurement completed no operations"),
+    };
+
+    /// <summary>Formats the median and the range of some values.</summary>
+    public static string Spread(IEnumerable<double> values)
+    {
+        double[] all = [.. values];
+        return $"{Number(LatencyTable.Median(all))} ({Number(all.Min())}–{Number(all.Max())})";
+    }
+
+    /// <summary>Formats the median and the range of the ratios within each round.</summary>
+    public static string Ratio(IEnumerable<double> dividends, IEnumerable<double> divisors) =>
+        Spread(dividends.Zip(divisors, static (dividend, divisor) => dividend / divisor));
+
+    public void Section(string title, string text) => Text($"## {title}\n\n{text}");
+
+    public void Text(string text) => Line(_text.Length == 0 ? text : "\n" + text);
+
+    public void Table(params string[] columns) =>
+        Text($"| {string.Join(" | ", columns)} |\n|---|{string.Concat(Enumerable.Repeat("---:|", columns.Length - 1))}");
+
+    public void Row(params string[] cells) => Line($"| {string.Join(" | ", cells)} |");
+
+    public void Image(string name, string description, string svg)
+    {
+        string image = $"{Path.GetFileNameWithoutExtension(file)}-{name}.svg";
+        _plots.Add(image, svg);
+        Text($"![{description}]({Uri.EscapeDataString(image)})");
+    }
+
+    public void Save()
+    {
+        foreach (var (image, svg) in _plots) File.WriteAllText(Path.Combine(Path.GetDirectoryName(file)!, image), svg);
+        File.WriteAllText(file, _text.ToString());
+    }
+
+    private void Line(string line)
+    {
+        _text.Append(line).Append('\n');
+        Console.WriteLine(line);
+    }
+}

@@ -1,0 +1,24 @@
+namespace Quorate.Report;
+
+/// <summary>Measures how much throughput the flight recorder costs.</summary>
+internal static class RecorderSection
+{
+    public static async Task MeasureAsync(Run run)
+    {
+        await using var plain = await Systems.QuorateAsync(run);
+        await using var recorded = await Systems.QuorateAsync(run, flags: static data => ["--record", data + "-recording"]);
+        Cluster[] clusters = [plain, recorded];
+        run.Page.Section("The flight recorder", "The load alternates between two clusters, one of which runs with `--record`.");
+        run.Page.Table("workload", "without recording", "with recording", "share");
+        foreach (var (title, load) in new[] { ("writes", Workload.Writes), ("reads", Workload.Reads) })
+        {
+            foreach (var cluster in clusters)
+            {
+                load.Prepare(run, cluster);
+                await load.MeasureAsync(run, cluster, 4 * run.Seconds);
+            }
+            var rates = await run.AlternateAsync(clusters, async cluster => (await load.MeasureAsync(run, cluster)).OpsPerS);
+            run.Page.Row(title + " of 100 bytes per second", Page.Spread(rates[0]), Page.Spread(rates[1]), Page.Ratio(rates[1], rates[0]));
+        }
+    }
+}

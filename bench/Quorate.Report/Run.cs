@@ -1,0 +1,59 @@
+using System.Diagnostics;
+using System.Net.NetworkInformation;
+
+namespace Quorate.Report;
+
+/// <summary>The options and the measuring method that all sections of one run share.</summary>
+internal sealed class Run
+{
+    public const int PortCount = 100;
+    private readonly Stopwatch _clock = Stopwatch.StartNew();
+    private int _usedPorts;
+
+    public required string Repository { get; init; }
+    public required string Command { get; init; }
+
+    /// <summary>Gets the command of commit a2f511f, or null if no selected section needs it.</summary>
+    public required string? Baseline { get; init; }
+    public required string[] Selected { get; init; }
+    public required bool IsSmoke { get; init; }
+    public required int FirstPort { get; init; }
+    public required Page Page { get; init; }
+    public required CancellationToken Cancelled { get; init; }
+
+    public int Rounds => Size(3, 2);
+
+    /// <summary>Gets the duration of one measurement.</summary>
+    public double Seconds => Size(1.5, 0.15);
+
+    public T Size<T>(T full, T smoke) => IsSmoke ? smoke : full;
+
+    public void Log(string text) => Console.Error.WriteLine($"[{_clock.Elapsed.TotalSeconds,4:0} s] {text}");
+
+    public Task DelayAsync(double seconds) => Task.Delay(TimeSpan.FromSeconds(seconds), Cancelled);
+
+    /// <summary>Returns the first of some consecutive ports. Fails if one is in use, so that no foreign server receives load.</summary>
+    public int TakePorts(int count)
+    {
+        if (_usedPorts + count > PortCount) _usedPorts = 0;
+        int first = FirstPort + _usedPorts;
+        _usedPorts += count;
+        var listeners = IPGlobalProperties.GetIPGlobalProperties().GetActiveTcpListeners();
+        return listeners.FirstOrDefault(at => at.Port >= first && at.Port < first + count) is { } taken
+            ? throw new IOException($"port {taken.Port} is in use; choose another range with --port") : first;
+    }
+
+    /// <summary>Measures each subject once per round, reversing the order in every other round. Returns each subject's results.</summary>
+    public async Task<List<TResult>[]> AlternateAsync<T, TResult>(IReadOnlyList<T> subjects, Func<T, Task<TResult>> measure)
+    {
+        List<TResult>[] results = [.. subjects.Select(static _ => new List<TResult>())];
+        for (int round = 0; round < Rounds; round++)
+            for (int turn = 0; turn < subjects.Count; turn++)
+            {
+                Cancelled.ThrowIfCancellationRequested();
+                int index = round % 2 == 0 ? turn : subjects.Count - 1 - turn;
+                results[index].Add(await measure(subjects[index]));
+            }
+        return results;
+    }
+}

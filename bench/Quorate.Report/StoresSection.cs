@@ -1,0 +1,50 @@
+using System.Text.RegularExpressions;
+
+namespace Quorate.Report;
+
+/// <summary>Runs the same .NET workload against Quorate, etcd, Redis and PostgreSQL.</summary>
+internal static partial class StoresSection
+{
+    public static async Task MeasureAsync(Run run)
+    {
+        await using Cluster quorate = await Systems.QuorateAsync(run), etcd = await Systems.EtcdAsync(run),
+            redis = await Systems.RedisAsync(run), postgres = await Systems.PostgresAsync(run);
+        await using IStore quorateStore = new QuorateStore(quorate.Connection),
+            etcdStore = new EtcdStore(string.Join(',', etcd.Servers.Select(static server => $"http://{server}"))),
+            redisStore = await RedisStore.OpenAsync(redis.Connection),
+            postgresStore = await PostgresStore.OpenAsync(Systems.PostgresConnection(postgres));
+        IStore[] stores = [quorateStore, etcdStore, redisStore, postgresStore];
+        if (!run.IsSmoke)
+            foreach (var store in stores) await RoundAsync(run, store);
+        var results = await run.AlternateAsync(stores, store => RoundAsync(run, store));
+
+        run.Page.Section("Comparison with other stores", """
+            The same .NET workload runs against each store through its common client package, with 480 callers and 100-byte values.
+            An additional first round warms up each store. Redis has no wait queue, so clients that wait for a lock poll for it.
+            """);
+        run.Page.Table("store", "sets per second", "gets per second", "one set, µs", "lock acquire and release, µs", "lock handoff, µs");
+        foreach (var (store, rounds) in stores.Zip(results))
+            run.Page.Row([store.Name, .. rounds[0].Select((_, column) => Page.Spread(rounds.Select(round => round[column])))]);
+        run.Page.Table("store", "version", "durable before the reply");
+        foreach (var (store, program) in stores.Zip([run.Command, Machine.Etcd, Machine.Redis, Machine.Postgres]))
+        {
+            string version = Version().Match(await Shell.OutputAsync([program, "--version"], run.Cancelled)).Value;
+            run.Page.Row(store.Name, version, store.Durability);
+        }
+    }
+
+    private static async Task<double[]> RoundAsync(Run run, IStore store)
+    {
+        run.Log("loading " + store.Name);
+        var load = new StoreLoad(store, run.Seconds, run.Cancelled);
+        await load.FillAsync();
+        return
+        [
+            await load.ManyAsync(store.SetAsync), await load.ManyAsync(store.GetAsync), await load.OneAsync(() => store.SetAsync(0, 1)),
+            await load.OneAsync(async () => await (await store.LockAsync(0)).DisposeAsync()), await load.HandoffAsync(run.Size(30, 1)),
+        ];
+    }
+
+    [GeneratedRegex(@"\d+(\.\d+)+")]
+    private static partial Regex Version();
+}
