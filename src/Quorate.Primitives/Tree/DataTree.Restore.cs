@@ -66,11 +66,12 @@ internal sealed partial class DataTree
             LinkChild(parent, node);
         }
         if (!Index()) return false;
+        _index.Rebuild(_nodes, this);
         _access.EndRestore();
         return _digest == _restoreDigest;
     }
 
-    /// <summary>Rebuilds hashes, index, digest, sizes and owners. Returns false if a row is unreachable from the root.</summary>
+    /// <summary>Rebuilds hashes, digest, sizes and owners. Returns false if a row is unreachable from the root.</summary>
     private bool Index()
     {
         int reached = 0, length = 0;
@@ -84,7 +85,6 @@ internal sealed partial class DataTree
                 length += row.NameLength + 1;
             }
             reached++;
-            _index.Add(node);
             _digest += DataFingerprint(node) + StatFingerprint(node);
             _pathAndDataBytes += Math.Max(1, length) + row.StoredLength;
             if (row.Side != 0 && _sides[row.Side].Owner is var owner && owner != NodeOwner.None) Own(node, owner);

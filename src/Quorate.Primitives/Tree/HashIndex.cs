@@ -61,6 +61,16 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
         _old = Table.None;
     }
 
+    /// <summary>Indexes all rows that are in use, in a table of the final size. Growing it would visit each row at random again.</summary>
+    public void Rebuild(int count, IEncodedRows table)
+    {
+        int slots = FirstSlots;
+        while (count * 5L > slots * 3L) slots = checked(slots * 2);
+        (_now, _old) = (new Table(slots), Table.None);
+        for (int row = 1; row < rows.Limit; row++)
+            if (table.IsInUse(row)) _now.Add(rows[row].Hash, row);
+    }
+
     private void Move(int slots)
     {
         int end = Math.Min(_old.Slots, _moved + slots);
