@@ -19,9 +19,9 @@ internal sealed partial class JournalRecovery
         disk.SyncDirectory(folder);
     }
 
-    private static void WriteAgain(FoundBatch batch)
+    private void WriteAgain(FoundBatch batch)
     {
-        if (!batch.IsVerified) JournalScan.Verify(batch);
+        if (!batch.IsVerified) _scan.Verify(batch);
         if (!batch.RegionIntact) return; // keep the damage as evidence
         var h = batch.Header;
         var bytes = new byte[h.Length];

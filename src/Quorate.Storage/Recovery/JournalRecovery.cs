@@ -94,7 +94,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
     /// <summary>Discards the highest batch with a valid header if it is torn. No other batch can be torn (§2.1).</summary>
     private void CheckLastBatch()
     {
-        JournalScan.Verify(Top!);
+        _scan.Verify(Top!);
         var h = Top!.Header;
         TopIsTorn = !Top.RegionIntact;
 #if MUTANTS
@@ -156,7 +156,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         foreach (var f in _scan.Found.Values)
         {
             if (f.Header.Number < Needed || f == Top) continue;
-            JournalScan.Verify(f);
+            _scan.Verify(f);
             if (f.RegionIntact) continue;
             (TopIsTorn, Named, NamedChecksum) = (true, f.Header.Previous, f.Header.PreviousChecksum);
             return;
@@ -170,7 +170,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
         foreach (var f in _scan.Found.Values)
         {
             if (f.Header.Number >= Needed) break;
-            JournalScan.Verify(f);
+            _scan.Verify(f);
             _live.Insert(at++, f);
         }
         if (at > 0) Needed = _live[0].Header.Number;
@@ -195,7 +195,7 @@ internal sealed partial class JournalRecovery(IDisk disk, StorageOptions options
     private void Replay(FoundBatch batch)
     {
         bool unloads = batch.IsUnloaded;
-        if (batch != Top) JournalScan.Verify(batch);
+        if (batch != Top) _scan.Verify(batch);
         var h = batch.Header;
         for (int i = 0; i < h.Ops.Length; i++)
         {

@@ -77,7 +77,7 @@ internal sealed class JournalScan(byte[] key, long maxRecords = long.MaxValue)
 #endif
 
     /// <summary>Verifies the runs of a batch, and locates their entries.</summary>
-    public static void Verify(FoundBatch batch)
+    public void Verify(FoundBatch batch)
     {
         if (batch.IsUnloaded) Reload(batch);
         var h = batch.Header;
@@ -85,7 +85,8 @@ internal sealed class JournalScan(byte[] key, long maxRecords = long.MaxValue)
         batch.Runs = new RunBytes?[h.Ops.Length];
         batch.RegionIntact = true;
         if (h.RegionLength == 0) return;
-        var region = new byte[h.RegionLength];
+        if (_piece.Length < h.RegionLength) _piece = new byte[h.RegionLength];
+        var region = _piece.AsSpan(0, h.RegionLength);
         bool readable = TryRead(batch.Segment.File, h.Offset + h.RegionOffset, region);
         for (int i = 0; i < h.Ops.Length; i++)
         {
@@ -125,16 +126,16 @@ internal sealed class JournalScan(byte[] key, long maxRecords = long.MaxValue)
     }
 
     /// <summary>Reads one run separately, so that a bad block affects only the runs in it.</summary>
-    private static byte[] ReadBlocks(FoundBatch batch, in BatchOp op, byte[] region)
+    private static Span<byte> ReadBlocks(FoundBatch batch, scoped in BatchOp op, Span<byte> region)
     {
         var h = batch.Header;
-        if (!TryRead(batch.Segment.File, h.Offset + h.RegionOffset + op.Offset, region.AsSpan(op.Offset, op.Length))) region.AsSpan(op.Offset, op.Length).Clear();
+        if (!TryRead(batch.Segment.File, h.Offset + h.RegionOffset + op.Offset, region.Slice(op.Offset, op.Length))) region.Slice(op.Offset, op.Length).Clear();
         return region;
     }
 
-    private static RunBytes? ReadRun(in BatchOp op, byte[] region)
+    private static RunBytes? ReadRun(in BatchOp op, ReadOnlySpan<byte> region)
     {
-        var bytes = region.AsSpan(op.Offset, op.Length);
+        var bytes = region.Slice(op.Offset, op.Length);
         if (Crc32C.Of(bytes) != op.Checksum) return null;
         int count = (int)(op.Last - op.First + 1), at = 0;
         var offsets = new uint[count];
