@@ -40,6 +40,9 @@ internal sealed record StorageOptions
     /// <summary>Bytes of the newest batches that stay in memory; older entries are read from their segments.</summary>
     public long RecentBytes { get; init; } = 32L * 1024 * 1024;
 
+    /// <summary>Gets the limit with which that cache starts. It grows to <see cref="RecentBytes"/> as reads miss it (§3.4).</summary>
+    public long InitialRecentBytes { get; init; } = long.MaxValue;
+
     /// <summary>Gets the bytes that all logs together may take at level memory, in addition to the size of their states (§3.4).</summary>
     public long MemoryLogBytes { get; init; } = long.MaxValue / 8;
 

@@ -8,15 +8,15 @@ internal partial class ReplicaHost
     /// <summary>The bytes that one turn encodes, which takes well under a millisecond.</summary>
     private protected const int SliceBytes = 128 * 1024;
 
-    private readonly ByteWriter _slice = new();
-    private readonly ByteWriter _machineSlice = new();
+    private readonly ByteWriter _slice = new(), _machineSlice = new();
+    private readonly SnapshotTiming _timing = new();
     private readonly Incoming?[] _incoming = new Incoming?[256];
     private int _coming; // the number of incoming snapshots
     private readonly List<Incoming> _ended = [];
     private readonly List<(ReplicaId From, SnapshotIdentity Snapshot, long At)> _unstored = [];
     private SnapshotWriter? _writer;
     private SnapshotIdentity _writing;
-    private bool _snapshotAsked, _finished;
+    private bool _snapshotAsked, _finished, _shortens, _awaitsWriter;
     private long _retrySnapshotAt;
 
     /// <summary>
@@ -33,7 +33,6 @@ internal partial class ReplicaHost
     private const int UrgentSlices = 8;
 
     private long _keepFrom, _coverTo; // to save memory: where the log should begin, and the index that a snapshot should reach
-    private bool _shortens, _awaitsWriter;
 
     /// <summary>Gets the most memory that the state has needed since the newest snapshot.</summary>
     public ReplayPeak Peak { get; } = new();
@@ -87,6 +86,7 @@ internal partial class ReplicaHost
         _shortens = _awaitsWriter = false;
         if (_writer is not null)
         {
+            _writer.IsUrgent = IsSnapshotUrgent || Status.WantsSnapshot;
             for (int left = IsSnapshotUrgent ? UrgentSlices : 1; left > 0 && SnapshotWantsTurn; left--) WriteSlice(_writer);
             return;
         }
@@ -96,7 +96,9 @@ internal partial class ReplicaHost
     }
 
     private bool IsSnapshotDue() => _now.Micros >= _retrySnapshotAt && _state.AppliedIndex > _log.Map.BeginIndex
-        && (Status.WantsSnapshot || _log.SnapshotDue(_state.EncodedBytes) || IsSnapshotUrgent);
+        && (Status.WantsSnapshot || IsRoutineSnapshotDue() || IsSnapshotUrgent);
+
+    private bool IsRoutineSnapshotDue() => _timing.IsDue(_log, _store.Journal, _now, _state.EncodedBytes, _state.AppliedIndex, _deliverTo);
 
     private void WriteSlice(SnapshotWriter writer)
     {
@@ -208,8 +210,7 @@ internal partial class ReplicaHost
 
     private void EndWriting()
     {
-        if (_writer is null) return;
-        if (!_finished) _state.AbandonSnapshot();
+        if (_writer is not null && !_finished) _state.AbandonSnapshot();
         _writer = null;
     }
 

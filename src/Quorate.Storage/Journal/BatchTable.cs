@@ -35,6 +35,9 @@ internal sealed class BatchTable
     /// <summary>Gets the number after the highest batch.</summary>
     public ulong End => First + (ulong)_count;
 
+    /// <summary>Gets or sets the number of entries that logs have scanned to find their oldest batch.</summary>
+    public long ScannedEntries { get; set; }
+
     public void Reset(ulong first)
     {
         Array.Clear(_locations);

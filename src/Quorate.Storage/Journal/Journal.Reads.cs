@@ -15,6 +15,7 @@ internal sealed partial class Journal
     {
         BytesUnderRead += work.Length;
         _readsUnderWay++;
+        _recent.OnMiss(work.Length);
         foreach (ref readonly var piece in work.Pieces) piece.Segment.Reads++;
         _disk.Submit(DiskQueue.Reads, work);
     }

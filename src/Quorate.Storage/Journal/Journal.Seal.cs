@@ -39,8 +39,8 @@ internal sealed partial class Journal
     private void EnterSegment(Segment segment, Batch batch)
     {
         _spares.Remove(segment);
-        segment.Used = 0;
-        segment.Before = _written;
+        (segment.Used, segment.Before) = (0, _written);
+        ReleasesSurplus = false;
         _ring.Add(segment);
         batch.Opening = true;
     }

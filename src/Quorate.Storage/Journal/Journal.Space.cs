@@ -10,7 +10,7 @@ internal sealed partial class Journal
     private const long RetryMicros = 1_000_000;
     private CreateSegmentWork? _creating;
     private ulong _nextSegment = 1;
-    private long _retryAt;
+    private long _retryAt, _mayMove;
     private bool _cannotCreate;
 
     /// <summary>
@@ -26,6 +26,9 @@ internal sealed partial class Journal
     /// <summary>Gets or sets whether the snapshot reserve is too small. It must grow before new writes are admitted (§3.3).</summary>
     internal bool ReserveShort { get; set; }
 
+    /// <summary>Gets or sets whether surplus spares are deleted because the load has ended. The next segment resets it (§3.2).</summary>
+    internal bool ReleasesSurplus { get; set; }
+
     /// <summary>Gets the numbers of used and spare segments.</summary>
     public (int Ring, int Spare) Segments => (_ring.Count, _spares.Count);
 
@@ -33,7 +36,7 @@ internal sealed partial class Journal
 
     private void PollSpares(Instant now)
     {
-        if (ReserveShort && _spares.Count > MinSpares && _spares[^1].Reads == 0) ReleaseSpare();
+        if ((ReserveShort || ReleasesSurplus) && _spares.Count > MinSpares && _spares[^1].Reads == 0) ReleaseSpare();
         if (_creating is not null || _spares.Count >= MinSpares) return;
         if (_cannotCreate && _retryAt == 0) _retryAt = now.Micros + RetryMicros;
         if (_cannotCreate && now.Micros < _retryAt) return;
@@ -42,7 +45,7 @@ internal sealed partial class Journal
         _disk.Submit(DiskQueue.Background, _creating);
     }
 
-    /// <summary>Deletes a surplus spare segment, because the snapshot reserve needs the space more.</summary>
+    /// <summary>Deletes a surplus spare segment.</summary>
     private void ReleaseSpare()
     {
         _disk.Submit(DiskQueue.Background, new RemoveFileWork(_spares[^1].Path, _spares[^1].File));
@@ -108,10 +111,9 @@ internal sealed partial class Journal
 
     private bool UrgentWaits()
     {
-        if (_gathering is { Urgent: true }) return true;
         foreach (var b in _closed)
             if (b.Urgent) return true;
-        return false;
+        return _gathering is { Urgent: true };
     }
 
     /// <summary>Frees the oldest segments that the newest durable header no longer needs (§1.5).</summary>
@@ -181,8 +183,6 @@ internal sealed partial class Journal
 
     /// <summary>Moves of stuck logs may take up a quarter of all bytes written.</summary>
     private const int MovedShare = 4;
-
-    private long _mayMove;
 
     private void CountForMoves(int written) => _mayMove = Math.Min(_mayMove + written / MovedShare, _options.SegmentBytes / MovedShare);
 

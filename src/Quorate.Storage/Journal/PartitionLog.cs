@@ -77,12 +77,12 @@ internal sealed partial class PartitionLog(Journal journal, int number) : IEntry
     }
 
     /// <summary>Determines whether a snapshot is due for a state of the specified encoded size (§3.2).</summary>
-    public bool SnapshotDue(long stateBytes)
+    public bool SnapshotDue(long stateBytes, bool isEarly = false)
     {
         _journal.Snapshots?.SetStateBytes(Number, stateBytes);
         long since = _writtenBytes - _writtenAtSnapshot;
         if (Map.Last <= NewestSnapshot.Index) return false;
-        if (since > Math.Max(_journal.Options.SnapshotDueBytes, stateBytes)) return true;
+        if (since > Math.Max(_journal.Options.SnapshotDueBytes, isEarly ? stateBytes / 4 : stateBytes)) return true;
         // When space is low, only a log that pins the oldest segment needs a snapshot. Any other would take one per entry and free nothing.
         bool mayPin = _journal.LowSpace || (since > _journal.Options.SnapshotDueBytes && _journal.PinsOldest(_oldestAtLeast));
         return _snapshotAsked || (mayPin && _journal.IsInOldest(_oldestAtLeast) && _journal.IsInOldest(OldestBatch()));
@@ -151,7 +151,7 @@ internal sealed partial class PartitionLog(Journal journal, int number) : IEntry
     internal ulong OldestBatch()
     {
         ulong oldest = ulong.MaxValue;
-        for (long i = Map.First; i <= Map.Last; i++)
+        for (long i = Map.First; i <= Map.Last; i++, _journal.Table.ScannedEntries++)
         {
             if (_positions[i] is not { IsDamaged: false } p) continue;
             oldest = Math.Min(oldest, _journal.Table.NumberOf(p.Batch));

@@ -4,9 +4,9 @@ namespace Quorate.Storage;
 /// Caches the newest batches in reused chunks. A batch is gathered in its chunk, and written to disk from there. A chunk is evicted only
 /// when all its batches are durable and the cache exceeds its limit.
 /// </summary>
-internal sealed class RecentBytes(long limit, int chunkBytes)
+internal sealed class RecentBytes(StorageOptions options, int chunkBytes)
 {
-    public long Limit => limit;
+    public long Limit { get; private set; } = Math.Min(options.InitialRecentBytes, options.RecentBytes);
 
     /// <summary>Gets the bytes of the chunks that hold batches.</summary>
     public long Bytes { get; private set; }
@@ -14,6 +14,13 @@ internal sealed class RecentBytes(long limit, int chunkBytes)
     private readonly Queue<Chunk> _inOrder = new();
     private readonly Stack<Chunk> _free = new();
     private Chunk? _current;
+
+    /// <summary>Raises the limit of a full cache by the bytes that had to be read from the disk (storage.md §3.4).</summary>
+    public void OnMiss(int bytes)
+    {
+        // Evicting one large chunk can leave a full cache well below its limit. A replay at startup finds it empty.
+        if (Bytes > Limit / 2) Limit = Math.Min(Limit + bytes, options.RecentBytes);
+    }
 
     /// <summary>Returns a chunk with at least <paramref name="min"/> free bytes for a new batch.</summary>
     public Chunk Begin(ulong batch, int min)

@@ -80,6 +80,9 @@ internal sealed class SnapshotWriter : SnapshotSink
     /// <summary>Gets the offset of the next slice in the stream of all slices.</summary>
     public long Position { get; private set; }
 
+    /// <summary>Gets or sets whether a follower or the memory budget waits for the snapshot.</summary>
+    public bool IsUrgent { get; set; }
+
     /// <summary>Appends a copy of a slice.</summary>
     public void Append(ReadOnlySpan<byte> slice)
     {
@@ -131,8 +134,8 @@ internal sealed class SnapshotWriter : SnapshotSink
     {
         Queue(_block, SnapshotFormat.Seal(_block, _content, Partition, Identity, _blocks, last));
         _blocks++;
+        _block = last ? [] : Store.TakeBlock(_content == SnapshotFormat.ContentBytes ? SnapshotFormat.BlockBytes : MinBlockBytes);
         _content = 0;
-        _block = last ? [] : Store.TakeBlock(MinBlockBytes);
     }
 }
 

@@ -193,6 +193,9 @@ internal sealed partial class SnapshotStore
     /// <summary>Gets whether a snapshot is being written or the reserve is growing.</summary>
     public bool IsBusy => _sinks.Count > 0 || _growing is not null;
 
+    /// <summary>Gets whether a replica or the memory budget waits for background work, which must then not be slowed (§4.2).</summary>
+    public bool IsAwaited => _purges.Count > 0 || _sinks.Exists(static s => s is SnapshotReceiver or SnapshotWriter { IsUrgent: true });
+
     public SnapshotCounts Totals { get; } = new();
 
     /// <summary>Records a gathered switch to this snapshot. The files that it replaces are retired once the switch is durable.</summary>
@@ -225,7 +228,7 @@ internal sealed partial class SnapshotStore
 
     internal void GiveBlock(byte[] block)
     {
-        if (block.Length == SnapshotFormat.BlockBytes && _blocks.Count < 4) _blocks.Push(block);
+        if (block.Length == SnapshotFormat.BlockBytes && _blocks.Count < 6) _blocks.Push(block);
     }
 
     /// <summary>Completes finished disk work, or returns false if it is not this store's.</summary>

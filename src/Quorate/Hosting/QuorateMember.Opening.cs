@@ -201,6 +201,7 @@ public sealed partial class QuorateMember : IRunnable
             {
                 DataDirectory = Path.GetFullPath(Options.Data), Self = self, SegmentBytes = Options.SegmentBytes,
                 Level = Enum.Parse<StorageLevel>(Options.Storage, ignoreCase: true), SnapshotDueBytes = Options.SnapshotDueBytes,
+                InitialRecentBytes = 6 * 1024 * 1024,
                 MayResetDirectory = Runtime.Membership.Membership.OthersAreAQuorum, IsSoleVoter = Runtime.Membership.Membership.IsAlone,
                 Prepared = _keyedIdentity is not null, MaxEntryBytes = Options.EntryBytes,
             },

@@ -31,12 +31,16 @@ internal sealed class SyncScheduler(Member member, MemberFrontends frontends, Fi
         UpdateThrottle();
     }
 
-    /// <summary>Slows background work during a backup, unless the journal needs disk space or will soon need the next segment.</summary>
+    /// <summary>Slows background work, unless something waits for it or the journal will soon need the next segment.</summary>
     private void UpdateThrottle()
     {
         var journal = member.Store.Journal;
         if (journal.Segments.Spare >= Journal.MinSpares) _writtenWithSpares = journal.BytesWritten;
         bool isUrgent = journal.LowSpace || journal.BytesWritten - _writtenWithSpares > member.Options.Storage.SegmentBytes / 4 * 3;
-        disk.Background.Update(frontends.Backups.HasClients && !isUrgent, journal.BytesWritten);
+        isUrgent |= journal.Segments.Spare == 0 || member.Store.Snapshots.IsAwaited;
+        // The mapped store shares the background thread, and its journal does not set the pace.
+        if (member.Store.Mapped is { } mapped) isUrgent |= mapped.Snapshots.IsBusy || mapped.Journal.Segments.Spare < Journal.MinSpares;
+        var pace = frontends.Backups.HasClients ? BackgroundPace.Backup : BackgroundPace.Routine;
+        disk.Background.Update(isUrgent ? BackgroundPace.Urgent : pace, journal.BytesWritten);
     }
 }

@@ -1,0 +1,111 @@
+namespace Quorate.Storage.Tests;
+
+/// <summary>Counts the work and memory that storage needs beside the writes themselves.</summary>
+public class FootprintTests
+{
+    [Fact]
+    public void Asking_whether_a_snapshot_is_due_does_not_scan_a_moved_log_each_time()
+    {
+        using var g = Story.Filled();
+        g.Log.Move(g.Log.OldestBatch());
+        g.Settle();
+        var table = g.Store.Journal.Table;
+        long before = table.ScannedEntries;
+        g.Log.OldestBatch();
+        Assert.Equal(40, table.ScannedEntries - before);
+        Assert.True(g.Log.SnapshotDue(stateBytes: 0));
+
+        before = table.ScannedEntries;
+        for (int turn = 0; turn < 100; turn++) Assert.False(g.Log.SnapshotDue(stateBytes: 1024 * 1024));
+        Assert.Equal(before, table.ScannedEntries);
+    }
+
+    [Fact]
+    public void The_cache_grows_to_its_limit_only_when_reads_miss_it()
+    {
+        using var g = new Ground(StorageLevel.Disk, simulated: true, recentBytes: 1024 * 1024);
+        g.Options = g.Options with { InitialRecentBytes = 256 * 1024, SnapshotDueBytes = int.MaxValue };
+        g.Open();
+        Assert.InRange(CachedAfterWrites(), 8, 32); // the cache evicts whole chunks of 96 KiB
+        for (int i = 0; i < 20; i++)
+        {
+            new EntryFetch(g.Log).Begin(1, 100);
+            g.Settle();
+        }
+        Assert.InRange(CachedAfterWrites(), 96, 132);
+
+        int CachedAfterWrites()
+        {
+            for (int i = 0; i < 200; i++)
+            {
+                g.Append(g.Log.Map.Last + 1, 1, new string('e', 3_000)); // a batch of 8 KiB
+                g.Settle();
+            }
+            return Enumerable.Range(1, (int)g.Log.Map.Last).Count(i => g.Log.HasInMemory(i, i));
+        }
+    }
+
+    [Fact]
+    public void A_long_replay_delays_each_snapshot_once()
+    {
+        const long End = 10 + SnapshotTiming.ShortReplay + 1;
+        var timing = new SnapshotTiming();
+        Assert.True(timing.HasReplayed(snapshot: 0, applied: 10, committed: End - 1));
+        Assert.False(timing.HasReplayed(snapshot: 0, applied: 10, committed: End));
+        Assert.False(timing.HasReplayed(snapshot: 0, applied: End - 1, committed: 3 * End));
+        Assert.True(timing.HasReplayed(snapshot: 0, applied: End, committed: 3 * End));
+        Assert.False(timing.HasReplayed(snapshot: End, applied: End + 1, committed: 3 * End));
+    }
+
+    [Fact]
+    public void A_quiet_partition_takes_its_snapshot_early_and_releases_surplus_segments()
+    {
+        using var g = new Ground(StorageLevel.Disk, simulated: true, segmentBytes: 256 * 1024);
+        g.Options = g.Options with { SnapshotDueBytes = 512 * 1024 };
+        var journal = g.Open().Journal;
+        var entries = Enumerable.Repeat(new Entry(EntryKind.Command, Payload.Of(new byte[8])), 1_000).ToArray();
+        Append(38);
+        var timing = new SnapshotTiming();
+        const long Short = SnapshotTiming.ShortReplay, Few = SnapshotTiming.QuietEntries;
+        Assert.False(IsDue(0, Short));
+        Assert.False(IsDue(1_000_000, Short));
+        Assert.False(IsDue(2_000_000, Short + Few + 1));
+        Assert.False(IsDue(2_999_999, Short + 2 * Few + 1));
+        Assert.True(IsDue(3_000_000, Short + 2 * Few + 1));
+
+        g.LogBegin(38_000, 1, g.Snapshot(38_000, 1, "s").Identity);
+        g.Settle();
+        Append(1);
+        Assert.InRange(journal.Segments.Ring, 1, 2);
+        Assert.Equal(Journal.MinSpares, journal.Segments.Spare);
+        Append(10);
+        Assert.False(journal.ReleasesSurplus);
+
+        bool IsDue(long micros, long applied) => timing.IsDue(g.Log, journal, new Instant(micros, 0), 2_000_000, applied, applied);
+
+        void Append(int batches)
+        {
+            for (int i = 0; i < batches; i++)
+            {
+                g.AppendTo(0, g.Log.Map.Last + 1, 1, entries);
+                g.Settle();
+            }
+        }
+    }
+
+    [Fact]
+    public void Only_urgent_and_received_snapshots_are_awaited()
+    {
+        using var g = Story.Filled();
+        var snapshots = g.Store.Snapshots;
+        var writer = snapshots.BeginWrite(0, new SnapshotIdentity(10, 3, 0));
+        Assert.False(snapshots.IsAwaited);
+        writer.IsUrgent = true;
+        Assert.True(snapshots.IsAwaited);
+        writer.Finish(0);
+        g.Settle();
+        Assert.False(snapshots.IsAwaited);
+        snapshots.BeginReceive(0, new SnapshotIdentity(50, 3, 0), 8192);
+        Assert.True(snapshots.IsAwaited);
+    }
+}
