@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using System.Runtime.CompilerServices;
-using System.Runtime.Intrinsics.X86;
 
 namespace Quorate.Primitives.Tree;
 
@@ -39,10 +38,5 @@ internal static class Hash64
     }
 
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
-    private static ulong Fold(ulong a, ulong b)
-    {
-        if (Bmi2.X64.IsSupported) return Bmi2.X64.MultiplyNoFlags(a, b) ^ (a * b); // BigMul passes the low half through memory
-        ulong high = Math.BigMul(a, b, out ulong low);
-        return high ^ low;
-    }
+    private static ulong Fold(ulong a, ulong b) => Math.BigMul(a, b, out _) ^ (a * b); // BigMul returns the low half through memory
 }
