@@ -46,6 +46,20 @@ public class FootprintTests
     }
 
     [Fact]
+    public void Batches_larger_than_a_chunk_stay_cached_without_a_miss()
+    {
+        using var g = new Ground(StorageLevel.Disk, simulated: true, recentBytes: 8 * 1024 * 1024);
+        g.Options = g.Options with { InitialRecentBytes = 1024 * 1024, SegmentBytes = 8 * 1024 * 1024, SnapshotDueBytes = int.MaxValue };
+        g.Open();
+        for (int batch = 0; batch < 2; batch++)
+        {
+            for (int i = 0; i < 400; i++) g.Append(g.Log.Map.Last + 1, 1, new string('e', 3_000));
+            g.Settle();
+        }
+        Assert.True(g.Log.HasInMemory(1, 800));
+    }
+
+    [Fact]
     public void A_long_replay_delays_each_snapshot_once()
     {
         const long End = 10 + SnapshotTiming.ShortReplay + 1;

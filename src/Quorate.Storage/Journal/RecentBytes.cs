@@ -70,6 +70,7 @@ internal sealed class RecentBytes(StorageOptions options, int chunkBytes)
     private Chunk Next(ulong batch, int min)
     {
         var chunk = min <= chunkBytes && _free.Count > 0 ? _free.Pop() : new Chunk(Math.Max(chunkBytes, min));
+        if (min > chunkBytes) Limit = options.RecentBytes; // a small cache would evict large entries before they are applied
         chunk.Used = 0;
         chunk.FirstBatch = chunk.LastBatch = batch;
         _inOrder.Enqueue(chunk);
