@@ -20,7 +20,10 @@ internal interface IStore : IAsyncDisposable
 
 internal sealed class StoreLoad(IStore store, double seconds, CancellationToken cancelled)
 {
-    public const int Clients = 30, Keys = 1000;
+    public const int Clients = 30;
+
+    /// <summary>Each caller has two keys of its own, so that callers do not wait for each other's row locks.</summary>
+    public const int Keys = 2 * Clients * Callers;
     private const int Callers = 16;
 
     public static byte[] Value { get; } = new byte[100];
@@ -44,7 +47,7 @@ internal sealed class StoreLoad(IStore store, double seconds, CancellationToken 
         await Task.WhenAll(Enumerable.Range(0, Clients * Callers).Select(caller => Task.Run(async () =>
         {
             long mine = 0;
-            for (int key = caller * 7; Stopwatch.GetElapsedTime(began).TotalSeconds < seconds; key++, mine++)
+            for (int key = caller; Stopwatch.GetElapsedTime(began).TotalSeconds < seconds; key += Clients * Callers, mine++)
                 await act(caller % Clients, key % Keys);
             Interlocked.Add(ref done, mine);
         }))).WaitAsync(cancelled);
@@ -73,7 +76,7 @@ internal sealed class StoreLoad(IStore store, double seconds, CancellationToken 
         for (int turn = 1; turn <= count; turn++)
         {
             var next = store.LockAsync(turn % Clients);
-            await Task.Delay(10, cancelled); // let it join the wait queue
+            await Task.Delay(120, cancelled); // until it waits; etcd can take 100 ms to activate the waiter's watch
             long start = Stopwatch.GetTimestamp();
             var leaving = held.DisposeAsync();
             held = await next.WaitAsync(cancelled);

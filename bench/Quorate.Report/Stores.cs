@@ -27,9 +27,9 @@ internal sealed class QuorateStore(string connection, string group = "default") 
 
     public ValueTask DisposeAsync() => _clients.DisposeAsync();
 
-    /// <summary>Returns a client's map. In a partition group each client has its own, which spreads the load over the partitions.</summary>
+    /// <summary>Returns a client's own map. In a partition group, the names spread the load over the partitions.</summary>
     private QuorateMap<int, byte[]> MapOf(int client) =>
-        _maps[client] ??= _clients[client].GetGroup(group).GetMap<int, byte[]>(group == "default" ? "bench" : $"bench{client}");
+        _maps[client] ??= _clients[client].GetGroup(group).GetMap<int, byte[]>($"bench{client}");
 }
 
 internal sealed class RedisStore(ConnectionMultiplexer[] clients) : IStore
@@ -97,6 +97,9 @@ internal sealed class EtcdStore(string connection) : IStore
 {
     private readonly EtcdClient[] _clients = [.. Enumerable.Range(0, StoreLoad.Clients).Select(_ => new EtcdClient(connection))];
 
+    /// <summary>Each client keeps one lease for all its locks, as a Quorate client keeps one session.</summary>
+    private readonly LeaseGrantResponse?[] _leases = new LeaseGrantResponse?[StoreLoad.Clients];
+
     public string Name => "etcd";
 
     public string Durability => "values and locks, synced on two of three members";
@@ -109,7 +112,7 @@ internal sealed class EtcdStore(string connection) : IStore
 
     public async Task<IAsyncDisposable> LockAsync(int client)
     {
-        var lease = await _clients[client].LeaseGrantAsync(new LeaseGrantRequest { TTL = 60 });
+        var lease = _leases[client] ??= await _clients[client].LeaseGrantAsync(new LeaseGrantRequest { TTL = 86_400 });
         var held = await _clients[client].LockAsync(new LockRequest { Name = ByteString.CopyFromUtf8("lock"), Lease = lease.ID });
         return new Held(_clients[client], held.Key);
     }

@@ -40,8 +40,8 @@ internal static partial class StoresSection
         await load.FillAsync();
         return
         [
-            await load.ManyAsync(store.SetAsync), await load.ManyAsync(store.GetAsync), await load.OneAsync(() => store.SetAsync(0, 1)),
-            await load.OneAsync(async () => await (await store.LockAsync(0)).DisposeAsync()), await load.HandoffAsync(run.Size(30, 1)),
+            await load.ManyAsync(store.SetAsync), await load.ManyAsync(store.GetAsync), await load.OneAsync(() => store.SetAsync(0, 0)),
+            await load.OneAsync(async () => await (await store.LockAsync(0)).DisposeAsync()), await load.HandoffAsync(run.Size(7, 1)),
         ];
     }
 

@@ -90,7 +90,7 @@ internal static class Systems
         });
 
     public static string PostgresConnection(Cluster cluster) =>
-        $"Host=127.0.0.1;Port={cluster.Client(0).Port};Username=bench;Database=postgres;Maximum Pool Size=100";
+        $"Host=127.0.0.1;Port={cluster.Client(0).Port};Username=bench;Database=postgres;Maximum Pool Size=100;Max Auto Prepare=8";
 
     private static Task UntilListeningAsync(Cluster cluster) => cluster.RetryAsync(async () =>
     {

@@ -69,9 +69,9 @@ internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeep
         foreach (var cluster in _all[..2]) await s_creates.MeasureAsync(run, cluster);
         await RateAsync("creates of 100 bytes per second", s_creates);
 
-        run.Page.Section("Typed client and ZooKeeper port", """
-            The typed load has 30 clients with 16 callers each, and 100-byte values. In the group, each client has its own map. As in
-            `quorate bench client`, both the typed load and the load on the ZooKeeper port run on the thread pool.
+        run.Page.Section("Typed client and ZooKeeper port", $"""
+            The typed load has 30 clients with 16 callers each, and 100-byte values. In both groups, each client has its own map, and the
+            maps have {StoreLoad.Keys} keys in total. Here, both the typed load and the load on the ZooKeeper port run on the thread pool.
             """);
         run.Page.Table("workload", "per second", "compared with", "per second", "share");
         foreach (string[] row in typed) run.Page.Row(row);
@@ -91,6 +91,7 @@ internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeep
     {
         await Systems.CreateGroupAsync(run, quorate, "eight", 8);
         await using QuorateStore plain = new(quorate.Connection), grouped = new(quorate.Connection, "eight");
+        await new StoreLoad(grouped, run.Seconds, run.Cancelled).FillAsync();
         var load = new StoreLoad(plain, run.Seconds, run.Cancelled);
         await load.FillAsync();
         Func<Task<double>> portWrites = () => PortAsync(Workload.Writes), portReads = () => PortAsync(Workload.Reads),
