@@ -45,6 +45,14 @@ internal sealed class Cluster(Run run, string name, int clientPorts) : IBenchClu
         stopped.Dispose();
     }
 
+    /// <summary>Waits until a killed member has exited, and restarts it.</summary>
+    public async Task RestartKilledAsync()
+    {
+        int index;
+        while ((index = _members.FindIndex(static member => member.Process.HasExited)) < 0) await run.DelayAsync(0.01);
+        Restart(index);
+    }
+
     /// <summary>Returns a current metric of each process.</summary>
     public double[] Each(Func<Process, double> metric)
     {
@@ -64,7 +72,7 @@ internal sealed class Cluster(Run run, string name, int clientPorts) : IBenchClu
                 await Task.Run(request).WaitAsync(run.Cancelled);
                 return;
             }
-            catch (Exception error) when (error is SocketException or IOException or HttpRequestException or NpgsqlException)
+            catch (Exception error) when (error is SocketException or IOException or HttpRequestException or NpgsqlException or CommandException)
             {
                 if (clock.Elapsed > s_startTimeout) throw new IOException($"{name} is not serving after {s_startTimeout}: {error.Message}");
             }

@@ -3,34 +3,69 @@ namespace Quorate.Report;
 /// <summary>Measures and plots the distribution of failover times.</summary>
 internal static class FailoverSection
 {
-    private const int LoadConnections = 6;
+    private static readonly Workload s_load = Workload.Writes with { Connections = 6, IsPolled = false };
 
     public static async Task MeasureAsync(Run run)
     {
-        int kills = run.Size(100, 2);
+        int ourKills = run.Size(100, 3), theirKills = run.Size(15, 2);
         run.Page.Section("Leader failover", $"""
-            The leader is killed {kills} times under a write load. Failover lasts from `kill -9` until a surviving server acknowledges a
-            new write. Each killed server restarts before the next kill, so neither system is warm. The reset of the leader's connections
-            starts the election immediately. When a machine fails silently, Quorate first waits for its election timeout of 150 to 250 ms.
+            Under a write load, Quorate's leader is killed {ourKills} times, and ZooKeeper's, which restarts more slowly, {theirKills}
+            times. Failover lasts from `kill -9` until a surviving server acknowledges a new write. Each killed server restarts before
+            the next kill, so neither system is warm. The reset of the leader's connections starts the election immediately. When a
+            machine fails silently, Quorate first waits for its election timeout of 150 to 250 ms.
             """);
-        run.Page.Table("system", "median and range, ms", "p90, ms");
+        run.Page.Table("system", "kills", "median and range, ms", "p90, ms");
         var plot = new Plot("failover time, ms", "failovers completed, %", isLogarithmic: false);
-        Func<Task<Cluster>>[] systems = [() => Systems.QuorateAsync(run), () => Systems.ZooKeeperAsync(run)];
-        foreach (var (system, start) in systems.Index())
-        {
-            await using var cluster = await start();
-            double[] times = [.. (await KillAsync(run, cluster, kills)).Order()];
-            run.Page.Row(cluster.Name, Page.Spread(times), Page.Number(times[(int)Math.Ceiling(0.9 * kills) - 1]));
-            plot.Add(system, cluster.Name, times.Select((millis, i) => (millis, 100.0 * (i + 1) / kills)));
-        }
+        double[] ours = await RowAsync(0, Systems.QuorateAsync(run), ourKills);
+        double[] theirs = await RowAsync(1, Systems.ZooKeeperAsync(run), theirKills);
         run.Page.Image("failover", "Cumulative distribution of failover times", plot.ToSvg());
+        run.Page.Headline("from `kill -9` of the leader to the next acknowledged write, median, ms", theirs, ours);
+
+        async Task<double[]> RowAsync(int system, Task<Cluster> starting, int kills)
+        {
+            await using var cluster = await starting;
+            double[] times = [.. (await KillAsync(run, cluster, kills)).Order()];
+            run.Page.Row(cluster.Name, $"{kills}", Page.Spread(times), Page.Number(times[(int)Math.Ceiling(0.9 * kills) - 1]));
+            plot.Add(system, cluster.Name, times.Select((millis, i) => (millis, 100.0 * (i + 1) / kills)));
+            return times;
+        }
     }
 
     /// <summary>Returns the milliseconds of each failover. The last killed server is not restarted.</summary>
     public static async Task<IReadOnlyList<double>> KillAsync(Run run, Cluster cluster, int kills)
     {
-        var times = await new Failover(cluster, LoadConnections, run.Log).RunAsync(kills, run.Cancelled);
-        return times.Count == kills ? times
-            : throw new IOException($"{cluster.Name} acknowledged no write after {kills - times.Count} of {kills} kills");
+        await cluster.RetryAsync(() => Task.Run(() => s_load.Prepare(run, cluster)));
+        var times = new List<double>();
+        while (times.Count < kills)
+        {
+            if (times.Count > 0) await cluster.RestartKilledAsync();
+            times.Add(await KillOnceAsync(run, cluster));
+            run.Log($"{cluster.Name}, kill {times.Count} of {kills}: {times[^1]:0.0} ms");
+        }
+        return times;
+    }
+
+    /// <summary>Kills the leader under a load. The built-in load of <see cref="Failover"/> would rewrite its znodes every time.</summary>
+    private static async Task<double> KillOnceAsync(Run run, Cluster cluster)
+    {
+        using var stop = CancellationTokenSource.CreateLinkedTokenSource(run.Cancelled);
+        var running = Task.CompletedTask;
+        await cluster.RetryAsync(async () =>
+        {
+            int leader = await Failover.WaitUntilAllServeAsync(cluster.Servers, 0, run.Cancelled);
+            var load = new Load(s_load.Options(run, [.. cluster.Servers.Where((_, i) => i != leader)]));
+            load.Open();
+            running = load.RunAsync(stop.Token);
+        });
+        try
+        {
+            return await new Failover(cluster, loadConnections: 0, static _ => { }).RunAsync(1, run.Cancelled) is [var millis] ? millis
+                : throw new IOException($"{cluster.Name} acknowledged no write after its leader was killed");
+        }
+        finally
+        {
+            await stop.CancelAsync();
+            await running;
+        }
     }
 }

@@ -1,12 +1,16 @@
 using System.Text;
+using System.Text.RegularExpressions;
 
 namespace Quorate.Report;
 
 /// <summary>Collects the Markdown page and its plots. It also prints each line, so that a failed run loses no results.</summary>
-internal sealed class Page(string file)
+internal sealed partial class Page(string file)
 {
     private readonly StringBuilder _text = new();
     private readonly Dictionary<string, string> _plots = [];
+
+    /// <summary>Gets the rows of the README's performance table.</summary>
+    public List<string> Headlines { get; } = [];
 
     public static string Number(double value) => Math.Abs(value) switch
     {
@@ -36,6 +40,23 @@ internal sealed class Page(string file)
 
     public void Row(params string[] cells) => Line($"| {string.Join(" | ", cells)} |");
 
+    public void Headline(string title, IReadOnlyList<double> zookeeper, IReadOnlyList<double> quorate) =>
+        Headlines.Add($"| {title} | {Number(LatencyTable.Median(zookeeper))} | {Number(LatencyTable.Median(quorate))} |");
+
+    /// <summary>Writes a command's lines that end with a number and a unit as a table, and its other lines as sentences.</summary>
+    public void Measurements(string output)
+    {
+        var lines = output.Split('\n', StringSplitOptions.RemoveEmptyEntries).ToLookup(static line => Measurement().IsMatch(line));
+        Table("measurement", "result");
+        foreach (string line in lines[true])
+        {
+            var parts = Measurement().Match(line).Groups;
+            string unit = parts["unit"].Value switch { "/s" => "per second", "us" => "µs", var other => other };
+            Row((line[0] == ' ' ? "&emsp;" : "") + parts["title"].Value, $"{parts["number"].Value} {unit}");
+        }
+        foreach (string line in lines[false]) Text($"{char.ToUpperInvariant(line[0])}{line[1..]}.");
+    }
+
     public void Image(string name, string description, string svg)
     {
         string image = $"{Path.GetFileNameWithoutExtension(file)}-{name}.svg";
@@ -54,4 +75,7 @@ internal sealed class Page(string file)
         _text.Append(line).Append('\n');
         Console.WriteLine(line);
     }
+
+    [GeneratedRegex(@"^ *(?<title>.+?) +(?<number>[\d,.]+) (?<unit>\S+)$")]
+    private static partial Regex Measurement();
 }

@@ -6,7 +6,7 @@ internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeep
     private static readonly Workload s_large = new(LoadMode.Set, Size: 1024), s_single = new(LoadMode.Set, Connections: 1, Pipeline: 1),
         s_wide = new(LoadMode.Set, Connections: 200, Pipeline: 1), s_creates = new(LoadMode.Create);
 
-    private static readonly (int Connections, int Pipeline)[] s_steps = [(1, 1), (6, 1), (30, 1), (30, 4), (30, 16), (30, 64)];
+    private static readonly (int Connections, int Pipeline)[] s_steps = [(1, 1), (6, 1), (30, 2), (30, 16), (30, 64)];
     private readonly Cluster[] _all = [quorate, zookeeper, bare];
 
     private double WarmSeconds => run.Size(100, 2);
