@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Reflection.PortableExecutable;
 using System.Runtime.InteropServices;
 using Quorate.Lab.Chaos.Members;
 
@@ -8,24 +7,28 @@ namespace Quorate.Report;
 /// <summary>Checks and describes the machine and the programs that a run measures.</summary>
 internal static class Machine
 {
-    public static string Etcd => Find("etcd", "etcd-server");
-    public static string Redis => Find("redis-server", "redis-server");
-    public static string Postgres => Find("postgres", "postgresql");
+    public static string? Etcd => Find("etcd");
+    public static string? Redis => Find("redis-server");
+    public static string? Postgres => Find("postgres");
 
-    /// <summary>Throws if a selected section lacks a program, so that a long run does not fail near its end.</summary>
-    public static void CheckPrograms(Run run)
+    /// <summary>Throws if a required program is missing, so that a long run does not fail near its end.</summary>
+    public static void CheckPrograms(string[] selected, bool isComplete)
     {
-        string kind = BuildKind(run.Command);
-        if (run.Baseline is { } baseline && BuildKind(baseline) != kind)
-            throw new CommandException($"restart times are comparable only between equal builds; pass a --baseline built {kind}");
-        if (run.Selected.Intersect(["zookeeper", "latency", "failover", "import"]).Any() && ZooKeeperEnsemble.Missing() is { } missing)
+        if (selected.Intersect(["zookeeper", "latency", "failover", "import"]).Any() && ZooKeeperEnsemble.Missing() is { } missing)
             throw new CommandException("the comparison with ZooKeeper " + missing);
-        if (run.Selected.Contains("stores")) _ = (Etcd, Redis, Postgres);
+        if (!selected.Contains("stores")) return;
+        foreach (var (program, package) in new[] { (Etcd, "etcd-server"), (Redis, "redis-server"), (Postgres, "postgresql") })
+        {
+            if (program is not null) continue;
+            if (isComplete) throw new CommandException($"a complete run needs the Debian package {package}; install it, or use --only");
+            Console.Error.WriteLine($"{package} is not installed, so the comparison omits it");
+        }
     }
 
     public static async Task DescribeAsync(Run run)
     {
         Task<string> OutputAsync(params string[] command) => Shell.OutputAsync(command, run.Cancelled);
+        string kind = Builds.KindOf(run.Command);
         var page = run.Page;
         page.Text("# Benchmarks");
         if (run.IsSmoke) page.Text("**Smoke run: the sizes are tiny and the servers are cold. Do not quote these figures.**");
@@ -40,28 +43,20 @@ internal static class Machine
             ?.Split(':', 2)[1].Trim() ?? RuntimeInformation.OSArchitecture.ToString();
         page.Table("environment", "value");
         page.Row("date", $"{DateTime.UtcNow:yyyy-MM-dd}");
-        page.Row("measured build", $"{FileVersionInfo.GetVersionInfo(run.Command + ".dll").ProductVersion}, {BuildKind(run.Command)}");
-        page.Row("commit of the checkout", await OutputAsync("git", "-C", run.Repository, "describe", "--always", "--dirty"));
+        page.Row("measured build", $"{FileVersionInfo.GetVersionInfo(run.Command + ".dll").ProductVersion}, {kind}");
+        if (Path.Exists(Path.Combine(run.Repository, ".git")))
+            page.Row("commit of the checkout", await OutputAsync("git", "-C", run.Repository, "describe", "--always", "--dirty"));
         page.Row("processor", $"{Environment.ProcessorCount} cores, {processor}");
         page.Row("memory", $"{GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / 1e9:0} GB");
         page.Row("file system", await OutputAsync("findmnt", "-fno", "FSTYPE", "-T", Path.GetTempPath()));
         page.Row("software", $"Linux {Environment.OSVersion.Version.ToString(2)}, {RuntimeInformation.FrameworkDescription}");
     }
 
-    private static string BuildKind(string command)
-    {
-        if (!File.Exists(command) || !File.Exists(command + ".dll"))
-            throw new CommandException($"{command} is not a built Quorate.Cli; pass the executable that is next to Quorate.Cli.dll");
-        using var reader = new PEReader(File.OpenRead(command + ".dll"));
-        return reader.PEHeaders.CorHeader!.ManagedNativeHeaderDirectory.Size > 0 ? "with ReadyToRun" : "without ReadyToRun";
-    }
-
-    private static string Find(string program, string package)
+    private static string? Find(string program)
     {
         const string Versions = "/usr/lib/postgresql"; // Debian does not put PostgreSQL's server on the PATH
         IEnumerable<string> folders = (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':');
         if (Directory.Exists(Versions)) folders = folders.Concat(Directory.GetDirectories(Versions).Select(static path => path + "/bin"));
-        return folders.Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists)
-            ?? throw new CommandException($"{program} was not found; install the Debian package {package}, or choose sections with --only");
+        return folders.Select(folder => Path.Combine(folder, program)).FirstOrDefault(File.Exists);
     }
 }

@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 
 namespace Quorate.Report;
 
-/// <summary>Collects the Markdown page and its plots. It also prints each line, so that a failed run loses no results.</summary>
+/// <summary>Collects the Markdown page and its plots. It also prints each line, to show the progress.</summary>
 internal sealed partial class Page(string file)
 {
     private readonly StringBuilder _text = new();
@@ -64,10 +64,12 @@ internal sealed partial class Page(string file)
         Text($"![{description}]({Uri.EscapeDataString(image)})");
     }
 
-    public void Save()
+    public void Save() => SaveAs(file);
+
+    public void SaveAs(string path)
     {
-        foreach (var (image, svg) in _plots) File.WriteAllText(Path.Combine(Path.GetDirectoryName(file)!, image), svg);
-        File.WriteAllText(file, _text.ToString());
+        foreach (var (image, svg) in _plots) File.WriteAllText(Path.Combine(Path.GetDirectoryName(path)!, image), svg);
+        File.WriteAllText(path, _text.ToString());
     }
 
     private void Line(string line)

@@ -19,12 +19,16 @@ internal sealed class Run
     public required bool IsSmoke { get; init; }
     public required int FirstPort { get; init; }
     public required Page Page { get; init; }
-    public required CancellationToken Cancelled { get; init; }
-
-    public int Rounds => Size(3, 2);
+    public required int Rounds { get; init; }
 
     /// <summary>Gets the duration of one measurement.</summary>
-    public double Seconds => Size(1.5, 0.15);
+    public required double Seconds { get; init; }
+
+    /// <summary>Gets or sets the token that ends the current section.</summary>
+    public required CancellationToken Cancelled { get; set; }
+
+    /// <summary>Gets the time after which a section fails, so that it cannot block the remaining sections.</summary>
+    public TimeSpan SectionTimeout => TimeSpan.FromMinutes(15 + (Rounds * Seconds));
 
     public T Size<T>(T full, T smoke) => IsSmoke ? smoke : full;
 

@@ -23,25 +23,44 @@ internal static class Sections
 
     public static string[] Names => [.. s_all.SelectMany(static section => section.Names)];
 
-    public static async Task MeasureAsync(Run run)
+    /// <summary>Measures the selected sections, and saves the draft after each. Returns the names of those that failed.</summary>
+    public static async Task<List<string>> MeasureAsync(Run run, CancellationToken interrupted)
     {
-        Machine.CheckPrograms(run);
         await Machine.DescribeAsync(run);
+        var failed = new List<string>();
         foreach (var (names, measure) in s_all)
         {
             string selected = string.Join(',', names.Intersect(run.Selected));
             if (selected.Length == 0) continue;
             run.Log("measuring " + selected);
+            using var timeout = CancellationTokenSource.CreateLinkedTokenSource(interrupted);
+            timeout.CancelAfter(run.SectionTimeout);
+            run.Cancelled = timeout.Token;
             try
             {
                 await measure(run);
             }
             catch (Exception error)
             {
-                run.Cancelled.ThrowIfCancellationRequested();
-                string cause = error is CommandException or IOException ? error.Message : error.ToString();
-                throw new CommandException($"section {selected} failed, so no page was written: {cause}", 1);
+                interrupted.ThrowIfCancellationRequested();
+                string cause = timeout.IsCancellationRequested ? $"it did not finish within {run.SectionTimeout}"
+                    : error is CommandException or IOException ? error.Message : error.ToString();
+                run.Log($"section {selected} failed");
+                run.Page.Text($"**Section `{selected}` failed, so its results are incomplete.**\n\n```text\n{cause}\n```");
+                failed.Add(selected);
+            }
+            finally
+            {
+                await timeout.CancelAsync(); // stops any load that a failed section left running
+                run.Page.Save();
             }
         }
+        run.Page.Section("Other measurements", """
+            - [Choosing a protocol](protocols/compare.md#measured) compares the replication protocols with each other.
+            - [Scaling](scaling.md#measurements) compares clusters of three and nine members.
+            - [The chaos comparison](evidence/runs.md#chaos-comparison-with-zookeeper) covers paused leaders and faulty links.
+            - [Running the benchmarks](../bench/README.md) explains how to measure your own hardware, an earlier release or the simulator.
+            """);
+        return failed;
     }
 }

@@ -7,13 +7,15 @@ internal static partial class StoresSection
 {
     public static async Task MeasureAsync(Run run)
     {
-        await using Cluster quorate = await Systems.QuorateAsync(run), etcd = await Systems.EtcdAsync(run),
-            redis = await Systems.RedisAsync(run), postgres = await Systems.PostgresAsync(run);
-        await using IStore quorateStore = new QuorateStore(quorate.Connection),
-            etcdStore = new EtcdStore(string.Join(',', etcd.Servers.Select(static server => $"http://{server}"))),
-            redisStore = await RedisStore.OpenAsync(redis.Connection),
-            postgresStore = await PostgresStore.OpenAsync(Systems.PostgresConnection(postgres));
-        IStore[] stores = [quorateStore, etcdStore, redisStore, postgresStore];
+        await using var quorate = await Systems.QuorateAsync(run);
+        await using Cluster? etcd = Machine.Etcd is null ? null : await Systems.EtcdAsync(run),
+            redis = Machine.Redis is null ? null : await Systems.RedisAsync(run),
+            postgres = Machine.Postgres is null ? null : await Systems.PostgresAsync(run);
+        await using IStore? quorateStore = new QuorateStore(quorate.Connection),
+            etcdStore = etcd is null ? null : new EtcdStore(string.Join(',', etcd.Servers.Select(static server => $"http://{server}"))),
+            redisStore = redis is null ? null : await RedisStore.OpenAsync(redis.Connection),
+            postgresStore = postgres is null ? null : await PostgresStore.OpenAsync(Systems.PostgresConnection(postgres));
+        IStore[] stores = [.. new[] { quorateStore, etcdStore, redisStore, postgresStore }.OfType<IStore>()];
         if (!run.IsSmoke)
             foreach (var store in stores) await RoundAsync(run, store);
         var results = await run.AlternateAsync(stores, store => RoundAsync(run, store));
@@ -21,12 +23,14 @@ internal static partial class StoresSection
         run.Page.Section("Comparison with other stores", """
             The same .NET workload runs against each store through its common client package, with 480 callers and 100-byte values.
             An additional first round warms up each store. Redis has no wait queue, so clients that wait for a lock poll for it.
+            The callers share 30 clients, or a pool of 100 connections for PostgreSQL. The clients of Quorate and etcd choose their own
+            member, and their reads are linearizable. The other stores keep running while one is under load.
             """);
         run.Page.Table("store", "sets per second", "gets per second", "one set, µs", "lock acquire and release, µs", "lock handoff, µs");
         foreach (var (store, rounds) in stores.Zip(results))
             run.Page.Row([store.Name, .. rounds[0].Select((_, column) => Page.Spread(rounds.Select(round => round[column])))]);
         run.Page.Table("store", "version", "durable before the reply");
-        foreach (var (store, program) in stores.Zip([run.Command, Machine.Etcd, Machine.Redis, Machine.Postgres]))
+        foreach (var (store, program) in stores.Zip(new[] { run.Command, Machine.Etcd, Machine.Redis, Machine.Postgres }.OfType<string>()))
         {
             string version = Version().Match(await Shell.OutputAsync([program, "--version"], run.Cancelled)).Value;
             run.Page.Row(store.Name, version, store.Durability);

@@ -58,7 +58,7 @@ internal static class Systems
     {
         string members = string.Join(',', s_members.Select(i => $"e{i}=http://{cluster.Peer(i)}"));
         foreach (int i in s_members)
-            cluster.Add(Machine.Etcd, "--name", $"e{i}", "--data-dir", cluster.DataOf(i), "--initial-cluster", members,
+            cluster.Add(Machine.Etcd!, "--name", $"e{i}", "--data-dir", cluster.DataOf(i), "--initial-cluster", members,
                 "--listen-peer-urls", $"http://{cluster.Peer(i)}", "--initial-advertise-peer-urls", $"http://{cluster.Peer(i)}",
                 "--listen-client-urls", $"http://{cluster.Client(i)}", "--advertise-client-urls", $"http://{cluster.Client(i)}");
         using var http = new HttpClient();
@@ -67,7 +67,7 @@ internal static class Systems
 
     public static Task<Cluster> RedisAsync(Run run) => StartAsync(new Cluster(run, "Redis", 1), cluster =>
     {
-        cluster.Add(Machine.Redis, "--bind", "127.0.0.1", "--port", $"{cluster.Client(0).Port}", "--dir", cluster.Folder,
+        cluster.Add(Machine.Redis!, "--bind", "127.0.0.1", "--port", $"{cluster.Client(0).Port}", "--dir", cluster.Folder,
             "--save", "", "--appendonly", "yes", "--appendfsync", "always");
         return UntilListeningAsync(cluster);
     });
@@ -80,7 +80,7 @@ internal static class Systems
             if (user.Length > 0) await Shell.OutputAsync(["chown", "postgres", cluster.Folder], run.Cancelled);
             string initdb = Path.Combine(Path.GetDirectoryName(Machine.Postgres)!, "initdb");
             await Shell.OutputAsync([.. user, initdb, "-D", cluster.DataOf(0), "-U", "bench", "-A", "trust"], run.Cancelled);
-            cluster.Add([.. user, Machine.Postgres, "-D", cluster.DataOf(0), "-h", "127.0.0.1", "-p", $"{cluster.Client(0).Port}",
+            cluster.Add([.. user, Machine.Postgres!, "-D", cluster.DataOf(0), "-h", "127.0.0.1", "-p", $"{cluster.Client(0).Port}",
                 "-k", "", "-c", "max_connections=150"]);
             await cluster.RetryAsync(async () =>
             {

@@ -56,12 +56,12 @@ internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeep
             at a time, and reply when two have synced. All its clients connect to the leader, and its rounds are half as long.
             """);
         run.Page.Table("workload", "Quorate", "ZooKeeper", "factor", "bare data path");
-        await RateAsync("writes of 100 bytes per second", Workload.Writes);
+        await RateAsync("writes of 100 bytes per second", Workload.Writes, isHeadline: true);
         await RateAsync("writes of 1 KiB per second", s_large);
-        await RateAsync("reads of 100 bytes per second", Workload.Reads);
+        await RateAsync("reads of 100 bytes per second", Workload.Reads, isHeadline: true);
         await RateAsync("writes per second, 200 connections with one write each", s_wide);
         var single = await RoundsAsync(s_single);
-        Row("one write at a time, median, µs", single, static result => result.P50Us, isLatency: true);
+        Row("one write at a time, median, µs", single, static result => result.P50Us, isLatency: true, isHeadline: true);
         Row("one write at a time, p99, µs", single, static result => result.P99Us, isLatency: true);
 
         // Creates run last, because their znodes enlarge every later snapshot.
@@ -77,12 +77,13 @@ internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeep
         foreach (string[] row in typed) run.Page.Row(row);
     }
 
-    private async Task RateAsync(string title, Workload load) =>
-        Row(title, await RoundsAsync(load), static result => result.OpsPerS, isLatency: false);
+    private async Task RateAsync(string title, Workload load, bool isHeadline = false) =>
+        Row(title, await RoundsAsync(load), static result => result.OpsPerS, isLatency: false, isHeadline);
 
-    private void Row(string title, List<LoadResult>[] rounds, Converter<LoadResult, double> metric, bool isLatency)
+    private void Row(string title, List<LoadResult>[] rounds, Converter<LoadResult, double> metric, bool isLatency, bool isHeadline = false)
     {
         List<double> ours = rounds[0].ConvertAll(metric), theirs = rounds[1].ConvertAll(metric);
+        if (isHeadline) run.Page.Headline(title, theirs, ours);
         run.Page.Row(title, Page.Spread(ours), Page.Spread(theirs), isLatency ? Page.Ratio(theirs, ours) : Page.Ratio(ours, theirs),
             rounds.Length > 2 ? Page.Spread(rounds[2].ConvertAll(metric)) : "not applicable");
     }
