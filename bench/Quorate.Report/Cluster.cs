@@ -5,10 +5,10 @@ using Npgsql;
 namespace Quorate.Report;
 
 /// <summary>The server processes of one system. Disposal stops them and deletes their data.</summary>
-internal sealed class Cluster(Run run, string name, int clientPorts) : IBenchCluster
+internal sealed class Cluster(Run run, string name, int clientPorts, int ports = 9) : IBenchCluster
 {
     private static readonly TimeSpan s_startTimeout = TimeSpan.FromMinutes(2);
-    private readonly int _firstPort = run.TakePorts(9);
+    private readonly int _firstPort = run.TakePorts(ports);
     private readonly List<(string[] Command, Process Process)> _members = [];
 
     public string Name => name;

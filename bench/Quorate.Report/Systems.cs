@@ -45,7 +45,7 @@ internal static class Systems
         await cluster.RetryAsync(() => Failover.WaitUntilAllServeAsync(cluster.Servers, 0, run.Cancelled));
     });
 
-    public static Task<Cluster> BareAsync(Run run) => StartAsync(new Cluster(run, "bare data path", 1), async cluster =>
+    public static Task<Cluster> BareAsync(Run run) => StartAsync(new Cluster(run, "bare data path", 1, ports: 4), async cluster =>
     {
         string[] serve = [Environment.ProcessPath!, BarePath.Verb];
         cluster.Add([.. serve, cluster.DataOf(0), $"{cluster.Peer(0).Port}", $"{cluster.Client(0).Port}"]);
@@ -54,7 +54,7 @@ internal static class Systems
         await cluster.UntilServingAsync(0);
     });
 
-    public static Task<Cluster> EtcdAsync(Run run) => StartAsync(new Cluster(run, "etcd", 3), async cluster =>
+    public static Task<Cluster> EtcdAsync(Run run) => StartAsync(new Cluster(run, "etcd", 3, ports: 6), async cluster =>
     {
         string members = string.Join(',', s_members.Select(i => $"e{i}=http://{cluster.Peer(i)}"));
         foreach (int i in s_members)
@@ -65,7 +65,7 @@ internal static class Systems
         foreach (var server in cluster.Servers) await cluster.RetryAsync(() => http.GetStringAsync(new Uri($"http://{server}/health")));
     });
 
-    public static Task<Cluster> RedisAsync(Run run) => StartAsync(new Cluster(run, "Redis", 1), cluster =>
+    public static Task<Cluster> RedisAsync(Run run) => StartAsync(new Cluster(run, "Redis", 1, ports: 1), cluster =>
     {
         cluster.Add(Machine.Redis!, "--bind", "127.0.0.1", "--port", $"{cluster.Client(0).Port}", "--dir", cluster.Folder,
             "--save", "", "--appendonly", "yes", "--appendfsync", "always");
@@ -73,7 +73,7 @@ internal static class Systems
     });
 
     public static Task<Cluster> PostgresAsync(Run run) =>
-        StartAsync(new Cluster(run, "PostgreSQL", 1) { StopSignal = Quit }, async cluster =>
+        StartAsync(new Cluster(run, "PostgreSQL", 1, ports: 1) { StopSignal = Quit }, async cluster =>
         {
             // PostgreSQL does not run as root.
             string[] user = Environment.IsPrivilegedProcess ? ["setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"] : [];

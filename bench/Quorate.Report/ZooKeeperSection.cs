@@ -6,6 +6,9 @@ internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeep
     private static readonly Workload s_large = new(LoadMode.Set, Size: 1024), s_single = new(LoadMode.Set, Connections: 1, Pipeline: 1),
         s_wide = new(LoadMode.Set, Connections: 200, Pipeline: 1), s_creates = new(LoadMode.Create);
 
+    private static readonly (Workload Load, double Share)[] s_warmUp =
+        [(Workload.Writes, 0.35), (new(LoadMode.Mix), 0.1), (Workload.Reads, 0.2), (s_single, 0.1), (Workload.Writes, 0.25)];
+
     private static readonly (int Connections, int Pipeline)[] s_steps = [(1, 1), (6, 1), (30, 2), (30, 16), (30, 64)];
     private readonly Cluster[] _all = [quorate, zookeeper, bare];
 
@@ -35,8 +38,7 @@ internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeep
             run.Log($"warming up {cluster.Name} for {seconds} s");
             Workload.Writes.Prepare(run, cluster);
             s_large.Prepare(run, cluster);
-            foreach (var (load, share) in new[] { (Workload.Writes, 0.4), (Workload.Reads, 0.2), (s_single, 0.1), (Workload.Writes, 0.3) })
-                await load.MeasureAsync(run, cluster, seconds * share);
+            foreach (var (load, share) in s_warmUp) await load.MeasureAsync(run, cluster, seconds * share);
         }
         await Workload.Writes.MeasureAsync(run, bare);
     }
@@ -59,10 +61,14 @@ internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeep
         await RateAsync("writes of 100 bytes per second", Workload.Writes, isHeadline: true);
         await RateAsync("writes of 1 KiB per second", s_large);
         await RateAsync("reads of 100 bytes per second", Workload.Reads, isHeadline: true);
+        await RateAsync("reads of 1 KiB per second", s_large with { Mode = LoadMode.Get });
+        await RateAsync("operations of 1 KiB per second, nine reads for each write", s_large with { Mode = LoadMode.Mix });
         await RateAsync("writes per second, 200 connections with one write each", s_wide);
         var single = await RoundsAsync(s_single);
         Row("one write at a time, median, µs", single, static result => result.P50Us, isLatency: true, isHeadline: true);
         Row("one write at a time, p99, µs", single, static result => result.P99Us, isLatency: true);
+        var singleReads = await RoundsAsync(s_single with { Mode = LoadMode.Get });
+        Row("one read at a time, median, µs", singleReads, static result => result.P50Us, isLatency: true);
 
         // Creates run last, because their znodes enlarge every later snapshot.
         var typed = await TypedAsync();
