@@ -1,0 +1,114 @@
+using System.Net;
+using System.Net.Sockets;
+
+namespace Quorate.Report.Tests;
+
+/// <summary>Tests bench/report in a temporary repository that has a copy of the real README.</summary>
+public sealed class ReportTests : IDisposable
+{
+    private const string Published = "docs/benchmarks.md", OldPage = "old page";
+    private readonly string _root = Directory.CreateTempSubdirectory("quorate-report-test-").FullName;
+    private readonly string _readme;
+
+    public ReportTests()
+    {
+        string checkout = AppContext.BaseDirectory;
+        while (!File.Exists(Path.Combine(checkout, "Quorate.slnx"))) checkout = Path.GetDirectoryName(checkout)!;
+        _readme = File.ReadAllText(Path.Combine(checkout, "README.md"));
+        Directory.CreateDirectory(PathOf("docs"));
+        File.WriteAllText(PathOf("README.md"), _readme);
+        File.WriteAllText(PathOf(Published), OldPage);
+    }
+
+    public void Dispose() => Directory.Delete(_root, recursive: true);
+
+    [Fact]
+    public void A_cell_shows_the_median_and_the_range() => Assert.Equal("12.3 (0.50–12,346)", Page.Spread([12345.6, 0.5, 12.34]));
+
+    [Fact]
+    public void Ratios_are_computed_within_each_round() => Assert.Equal("3.00 (0.50–4.00)", Page.Ratio([10, 20, 30], [20, 5, 10]));
+
+    [Fact]
+    public void A_ratio_to_zero_is_an_error() => Assert.Throws<IOException>(() => Page.Ratio([1], [0]));
+
+    [Fact]
+    public void The_output_of_a_command_becomes_a_table()
+    {
+        var page = new Page(PathOf("page.md"));
+        page.Measurements("a group of 8     1,234.5 /s\nabout 0.0 % are lost\n    CPU time    7 us");
+        page.Save();
+        Assert.Equal("""
+            | measurement | result |
+            |---|---:|
+            | a group of 8 | 1,234.5 per second |
+            | &emsp;CPU time | 7 µs |
+
+            About 0.0 % are lost.
+
+            """, Read("page.md"));
+    }
+
+    [Fact]
+    public async Task A_complete_run_replaces_the_page_and_only_the_headline_rows_of_the_readme()
+    {
+        (await CompleteRunAsync()).Finish([]);
+        Assert.Equal("![A plot](benchmarks-plot.svg)\n", Read(Published));
+        Assert.Equal("<svg/>", Read("docs/benchmarks-plot.svg"));
+        int first = _readme.IndexOf("| writes of 100 bytes"), end = _readme.IndexOf("\n\n", first);
+        Assert.Equal(_readme[..first] + "| writes | 200 | 2,000 |" + _readme[end..], Read("README.md"));
+    }
+
+    [Fact]
+    public async Task A_complete_run_with_a_failure_writes_only_the_draft()
+    {
+        var destination = await CompleteRunAsync();
+        Assert.Contains("failed sections: stores", Assert.ThrowsAny<Exception>(() => destination.Finish(["stores"])).Message);
+        Assert.Equal((OldPage, _readme), (Read(Published), Read("README.md")));
+        Assert.Contains("benchmarks-plot.svg", Read("artifacts/complete/benchmarks.md"));
+        Assert.Equal("<svg/>", Read("artifacts/complete/benchmarks-plot.svg"));
+    }
+
+    [Theory]
+    [InlineData("--smoke", Published)]
+    [InlineData("--rounds=1", Published)]
+    [InlineData("--only=recorder", "link/benchmarks.md")]
+    public async Task A_partial_run_refuses_to_replace_the_published_page(string option, string output)
+    {
+        Directory.CreateSymbolicLink(PathOf("link"), PathOf("docs"));
+        Assert.Matches("code 2: .*cannot replace docs/benchmarks.md", await FailureOfAsync(option, "--output", PathOf(output)));
+        Assert.Equal(OldPage, Read(Published));
+    }
+
+    [Fact]
+    public async Task Real_members_are_measured_after_an_earlier_section_failed()
+    {
+        using var occupied = new TcpListener(IPAddress.Loopback, 0);
+        occupied.Start();
+        int port = ((IPEndPoint)occupied.LocalEndpoint).Port;
+        string command = Environment.GetEnvironmentVariable("TESTED_COMMAND") ?? Path.Combine(AppContext.BaseDirectory, "Quorate.Cli");
+
+        string failure = await FailureOfAsync("--smoke", "--only", "stores,memory", "--port", $"{port}", "--command", command);
+
+        Assert.Matches("(?s)code 1: .*failed sections: stores;", failure);
+        Assert.Contains($"port {port} is in use", Read("artifacts/benchmarks.md"));
+        Assert.Matches(@"\| filled \| [\d,.]+ \([\d,.]+–[\d,.]+\) \|", Read("artifacts/benchmarks.md"));
+    }
+
+    private async Task<Destination> CompleteRunAsync()
+    {
+        var destination = await Destination.ChooseAsync(_root, null, isComplete: true, CancellationToken.None);
+        destination.Page.Image("plot", "A plot", "<svg/>");
+        destination.Page.Headline("writes", [100, 200, 900], [2000]);
+        return destination;
+    }
+
+    private async Task<string> FailureOfAsync(params string[] arguments)
+    {
+        string[] command = [Path.Combine(AppContext.BaseDirectory, "Quorate.Report"), "--repository", _root, .. arguments];
+        return (await Assert.ThrowsAsync<IOException>(() => Shell.OutputAsync(command, CancellationToken.None))).Message;
+    }
+
+    private string PathOf(string name) => Path.Combine(_root, name);
+
+    private string Read(string name) => File.ReadAllText(PathOf(name));
+}
