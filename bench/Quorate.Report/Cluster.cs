@@ -72,7 +72,8 @@ internal sealed class Cluster(Run run, string name, int clientPorts, int ports =
                 await Task.Run(request).WaitAsync(run.Cancelled);
                 return;
             }
-            catch (Exception error) when (error is SocketException or IOException or HttpRequestException or NpgsqlException or CommandException)
+            catch (Exception error)
+                when (error is SocketException or IOException or HttpRequestException or NpgsqlException or CommandException)
             {
                 if (clock.Elapsed > s_startTimeout) throw new IOException($"{name} is not serving after {s_startTimeout}: {error.Message}");
             }

@@ -8,12 +8,11 @@ internal static class CommandSections
 {
     public static async Task ClientAsync(Run run)
     {
-        string json = await RunAsync(run, "Session reads and follows", $"client --dev --seconds {run.Size(2, 0.2)} --json",
+        string json = await RunAsync(run, "Session reads and follows", $"client --dev --seconds {run.Size(3, 0.2)} --json",
             "The load has 30 typed clients with 16 callers each. The command's other results repeat earlier tables, and are omitted.");
         var results = JsonSerializer.Deserialize<Dictionary<string, double>>(json)!;
         run.Page.Table("measurement", "result");
-        run.Page.Row("map gets with session consistency, as a multiple of linearizable gets",
-            Page.Number(results["map get, session"] / results["map get, linearizable"]));
+        run.Page.Row("map gets per second, with session consistency", Page.Number(results["map get, session"]));
         run.Page.Row("delivering one change to 10,000 follows (`FollowAsync`), median, ms",
             Page.Number(results["10,000 followers notified of a change, median"]));
     }
