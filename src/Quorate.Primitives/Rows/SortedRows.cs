@@ -20,6 +20,9 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     /// <summary>The leaf in which the last search ended, or 0. Rows are often removed right after they were found.</summary>
     private int _sought;
 
+    /// <summary>The position of the last row that was added. Later changes may move other rows there, so it is only a hint.</summary>
+    private Cursor _added;
+
     /// <summary>A leaf holds row numbers. An inner node holds children, and from slot <see cref="Fanout"/> on their first rows.</summary>
     private struct Node
     {
@@ -111,6 +114,7 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     public void Add(int row)
     {
         AddedAtLeafEnd = FirstAfterSplit = 0;
+        if (TryAddAfterLast(row)) return;
         if (_root == 0)
         {
             _root = AllocateNode();
@@ -149,6 +153,19 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     {
         _nodes.Clear();
         _root = _free = _levels = _sought = 0;
+        _added = default;
+    }
+
+    /// <summary>Adds a row without a search if it follows the last one, as in queues and bulk loads, and its leaf has space.</summary>
+    private bool TryAddAfterLast(int row)
+    {
+        if (_added.Leaf == 0 || _nodes[_added.Leaf].Count is var count && (count == LeafWidth || _added.Slot >= count)) return false;
+        long group = TGroup.Of(rows[row]);
+        var key = KeyOf(row);
+        if (Compare(At(_added), group, key) >= 0) return false;
+        if (At(Next(_added)) is not 0 and var next && Compare(next, group, key) <= 0) return false;
+        Insert(_added.Leaf, _added.Slot + 1, row, 0, LeafWidth);
+        return true;
     }
 
     /// <summary>Removes a row without a search if no other node changes: its leaf keeps its first row, and is not merged.</summary>
@@ -164,6 +181,14 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     }
 
     private ReadOnlySpan<byte> KeyOf(int row) => bytes.Span(rows[row].Key, rows[row].KeyLength);
+
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
+    private int Compare(int row, long group, ReadOnlySpan<byte> key)
+    {
+        ref var stored = ref rows[row];
+        int order = TGroup.Of(stored).CompareTo(group);
+        return order != 0 ? order : Compare(bytes.Span(stored.Key, stored.KeyLength), key);
+    }
 
     /// <summary>Compares like SequenceCompareTo. Most keys differ within their first words, which needs no call.</summary>
     [MethodImpl(MethodImplOptions.AggressiveInlining)]
@@ -188,9 +213,7 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         while (low < high)
         {
             int middle = low + high >> 1;
-            ref var row = ref rows[node.Slots[from + middle]];
-            int order = TGroup.Of(row).CompareTo(group);
-            if (order == 0) order = Compare(bytes.Span(row.Key, row.KeyLength), key);
+            int order = Compare(node.Slots[from + middle], group, key);
             if (order < 0 || (order == 0 && orEqual)) low = middle + 1;
             else high = middle;
         }
@@ -231,6 +254,7 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
         }
         else
         {
+            _added = new Cursor(at, slot);
             if (slot == node.Count && node.Next != 0) AddedAtLeafEnd = item;
             if (sibling != 0) FirstAfterSplit = _nodes[sibling].Slots[0];
         }
@@ -326,6 +350,7 @@ internal sealed class SortedRows<TGroup>(StructPool<StoredRow> rows, ByteSlabs b
     private void FreeNode(int node)
     {
         if (node == _sought) _sought = 0;
+        if (node == _added.Leaf) _added = default;
         _nodes[node] = new Node { Next = _free };
         _free = node;
     }

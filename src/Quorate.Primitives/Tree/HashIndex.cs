@@ -16,7 +16,6 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
     private const int FirstSlots = 64;
     private const int ChunkBits = 14;
     private const int Step = 64;
-    private const int Mark = -1;
     private Table _now = new(FirstSlots), _old = Table.None;
     private int _moved;
 
@@ -40,7 +39,7 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
     public void Add(int row)
     {
         if (_old.Slots != 0) Move(Step);
-        else if (_now.Used * 5L > _now.Slots * 3L)
+        else if (IsCrowded(_now.Used, _now.Slots))
         {
             _old = _now;
             _now = new Table(checked(_old.Slots * 2));
@@ -65,21 +64,25 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
     public void Rebuild(int count, IEncodedRows table)
     {
         int slots = FirstSlots;
-        while (count * 5L > slots * 3L) slots = checked(slots * 2);
+        while (IsCrowded(count, slots)) slots = checked(slots * 2);
         (_now, _old) = (new Table(slots), Table.None);
         for (int row = 1; row < rows.Limit; row++)
             if (table.IsInUse(row)) _now.Add(rows[row].Hash, row);
     }
 
+    private static bool IsCrowded(int count, int slots) => count * 5L > slots * 3L;
+
     private void Move(int slots)
     {
         int end = Math.Min(_old.Slots, _moved + slots);
+        for (int slot = _moved; slot < end; slot++)
+            if (_old.At(slot).Row is not 0 and var row) Prefetch.Struct(ref rows[row]);
         for (; _moved < end; _moved++)
         {
-            int row = _old.At(_moved);
-            if (row <= 0) continue;
+            int row = _old.At(_moved).Row;
+            if (row == 0) continue;
             _now.Add(rows[row].Hash, row);
-            _old.Set(_moved, Mark);
+            _old.Set(_moved, HashSlot.Tombstone);
         }
         if (_moved == _old.Slots) _old = Table.None;
     }
@@ -104,9 +107,10 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
 
         public int Used { get; private set; }
 
-        public int At(int slot) => _chunks[slot >> ChunkBits] is { } chunk ? chunk[slot & _chunkMask] : 0;
+        public HashSlot At(int slot) => new(_chunks[slot >> ChunkBits] is { } chunk ? chunk[slot & _chunkMask] : 0);
 
-        public void Set(int slot, int row) => (_chunks[slot >> ChunkBits] ??= GC.AllocateArray<int>(_chunkMask + 1, pinned: true))[slot & _chunkMask] = row;
+        public void Set(int slot, HashSlot content) =>
+            (_chunks[slot >> ChunkBits] ??= GC.AllocateArray<int>(_chunkMask + 1, pinned: true))[slot & _chunkMask] = content.Bits;
 
         /// <param name="probe">The distance from the hash's home slot at which the search continues.</param>
         public int Find(StructPool<TRow> rows, ulong hash, ref int probe)
@@ -114,9 +118,10 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
             int home = (int)hash;
             for (; probe < Slots; probe++)
             {
-                int row = At(home + probe & _mask);
-                if (row == 0) return 0;
-                if (row == Mark) continue;
+                var content = At(home + probe & _mask);
+                if (content.IsEmpty) return 0;
+                if (!content.MayHave(hash)) continue;
+                int row = content.Row;
                 ref var found = ref rows[row];
                 Prefetch.Struct(ref found);
                 if (found.Hash == hash)
@@ -131,8 +136,8 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
         public void Add(ulong hash, int row)
         {
             int slot = (int)hash & _mask;
-            while (At(slot) != 0) slot = slot + 1 & _mask;
-            Set(slot, row);
+            while (!At(slot).IsEmpty) slot = slot + 1 & _mask;
+            Set(slot, HashSlot.Of(row, hash));
             Used++;
         }
 
@@ -144,14 +149,14 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
             int gap = slot;
             for (int next = gap + 1 & _mask; ; next = next + 1 & _mask)
             {
-                int other = At(next);
-                if (other == 0) break;
-                int home = (int)rows[other].Hash & _mask;
+                var other = At(next);
+                if (other.IsEmpty) break;
+                int home = (int)rows[other.Row].Hash & _mask;
                 if ((next - home & _mask) < (next - gap & _mask)) continue;
                 Set(gap, other);
                 gap = next;
             }
-            Set(gap, 0);
+            Set(gap, default);
             Used--;
             return true;
         }
@@ -161,7 +166,7 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
         {
             int slot = Slots == 0 ? -1 : SlotOf(rows, row);
             if (slot < 0) return false;
-            Set(slot, Mark);
+            Set(slot, HashSlot.Tombstone);
             return true;
         }
 
@@ -170,9 +175,9 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
             int slot = (int)rows[row].Hash & _mask;
             for (int i = 0; i < Slots; i++, slot = slot + 1 & _mask)
             {
-                int at = At(slot);
-                if (at == row) return slot;
-                if (at == 0) return -1;
+                var content = At(slot);
+                if (content.Row == row) return slot;
+                if (content.IsEmpty) return -1;
             }
             return -1;
         }

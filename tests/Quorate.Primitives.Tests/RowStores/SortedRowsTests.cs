@@ -47,6 +47,36 @@ public sealed class SortedRowsTests
         Assert.Equal(0, table.Bytes);
     }
 
+    [Fact]
+    public void Ascending_keys_need_a_search_only_when_a_leaf_splits()
+    {
+        const int Count = 10_000;
+        var table = new RowTable(findsEnds: false);
+        table.Add(KeyOf(Count, 3), default, 0);
+
+        for (int key = 0; key < Count; key++) table.Add(KeyOf(key, 3), default, 0);
+
+        Assert.InRange(table.Searches, 1, Count / 8);
+    }
+
+    [Fact]
+    public void Ascending_runs_stay_in_order_when_they_overlap_and_their_leaves_are_freed()
+    {
+        var table = new RowTable(findsEnds: true);
+        var model = new SortedDictionary<long, long>();
+        var prng = new Prng(4);
+        for (int run = 0; run < 400; run++)
+        {
+            bool adds = prng.Below(2) == 0;
+            for (long key = prng.Below(1000), end = key + prng.Below(400), step = adds ? 1 + prng.Below(3) : 1; key < end; key += step)
+            {
+                if (adds && model.TryAdd(key, run % 4)) table.Add(KeyOf(key, 3), default, run % 4);
+                if (!adds && model.Remove(key)) table.Remove(table.Find(KeyOf(key, 3)));
+            }
+            Same(table, model);
+        }
+    }
+
     private static void Same(RowTable table, SortedDictionary<long, long> model)
     {
         var place = table.Seek(default);
