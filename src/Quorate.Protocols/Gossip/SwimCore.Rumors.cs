@@ -3,10 +3,8 @@ namespace Quorate.Protocols.Gossip;
 /// <summary>Disseminates rumors by piggybacking them on every message and by periodic gossip (rules 8, 16).</summary>
 internal sealed partial class SwimCore
 {
-    private static readonly Comparison<SwimPeer> s_freshFirst =
-        (a, b) => a.Sends != b.Sends ? a.Sends.CompareTo(b.Sends) : b.Order.CompareTo(a.Order);
-
     private readonly List<Rumor> _piggyback = []; // scratch list for the rumors of one message
+    private readonly List<SwimPeer> _selected = []; // scratch list for the subjects of those rumors
 
     /// <summary>How many times each peer sends a rumor, which is enough to reach all peers with high probability.</summary>
     private int MaxSends => _options.RetransmitFactor * ((Logarithm.Log10(S.Participants + 1) + 999) / 1000);
@@ -14,10 +12,11 @@ internal sealed partial class SwimCore
     /// <summary>Starts disseminating a peer's current state, replacing any older rumor about it (rule 16).</summary>
     private void Spread(SwimPeer peer, PeerId by)
     {
+        if (peer.Hot) S.Hot.Remove(peer);
         peer.By = by;
         peer.Sends = 0;
         peer.Order = ++S.LastOrder;
-        if (!peer.Hot) S.Hot.Add(peer);
+        S.Hot.Add(peer);
         peer.Hot = true;
         if (S.GossipAt == Instant.Never) S.GossipAt = Math.Max(S.Now, S.LastGossip + _options.GossipMicros);
     }
@@ -42,7 +41,6 @@ internal sealed partial class SwimCore
 
     private void AddFreshest(SwimPeer? introduced)
     {
-        S.Hot.Sort(s_freshFirst);
         int room = _options.RumorBytes, max = MaxSends;
         Mutants.Swap(Mutant.SwimRumoursNeverEnd, ref max, int.MaxValue);
         foreach (var peer in S.Hot)
@@ -52,10 +50,15 @@ internal sealed partial class SwimCore
             room -= SwimCodec.SizeOf(rumor);
             if (room < 0) break;
             _piggyback.Add(rumor);
-            peer.Sends++;
-            if (peer.Sends >= max) peer.Hot = false;
+            _selected.Add(peer);
         }
-        S.Hot.RemoveAll(p => !p.Hot);
+        foreach (var peer in _selected)
+        {
+            S.Hot.Remove(peer);
+            peer.Hot = ++peer.Sends < max;
+            if (peer.Hot) S.Hot.Add(peer);
+        }
+        _selected.Clear();
     }
 
     private void SpreadRumors()

@@ -4,8 +4,7 @@ namespace Quorate.Protocols.Gossip;
 internal sealed partial class SwimCore
 {
     /// <summary>Gets whether no further client is tracked. Tombstones do not take the places of live peers.</summary>
-    private bool IsFull => S.Peers.Count >= _options.MaxPeers
-        && (S.Peers.Count >= _options.MaxTableRows || S.Peers.Count(static peer => peer.IsLive) >= _options.MaxPeers);
+    private bool IsFull => S.Live >= _options.MaxPeers || S.Peers.Count >= Math.Max(_options.MaxPeers, _options.MaxTableRows);
 
     private void OnRumor(in Rumor rumor)
     {
@@ -28,7 +27,8 @@ internal sealed partial class SwimCore
         Mutants.Swap(Mutant.SwimRefutesAtSame, ref next, own);
         Mutants.Swap(Mutant.SwimRefutesByOne, ref next, own.Next);
 #if MUTANTS
-        if (S.Leaving) (S.Own.State, S.Participants) = (PeerState.Alive, S.Participants + (S.Own.IsLive ? 0 : 1));
+        if (!S.Own.IsLive) S.Participants++;
+        S.SetState(S.Own, PeerState.Alive);
 #endif
         AnnounceSelf(next, S.Waiting ?? S.Own.Properties!);
         if (rumor.State != PeerState.Alive) AdjustHealth(1);
@@ -55,7 +55,7 @@ internal sealed partial class SwimCore
     private void MarkAlive(SwimPeer peer, in Rumor rumor)
     {
         bool tookPart = peer.IsParticipant;
-        peer.State = PeerState.Alive;
+        S.SetState(peer, PeerState.Alive);
         peer.Incarnation = rumor.Incarnation;
         peer.Deadline = Instant.Never;
         peer.Accusers.Clear();
@@ -96,7 +96,7 @@ internal sealed partial class SwimCore
             Confirm(peer, rumor.By);
             return;
         }
-        peer.State = PeerState.Suspect;
+        S.SetState(peer, PeerState.Suspect);
         peer.Incarnation = rumor.Incarnation;
         peer.SuspectedAt = S.Now;
         peer.Accusers.Clear();
@@ -130,7 +130,7 @@ internal sealed partial class SwimCore
         else if (rumor.Incarnation < peer.Incarnation) return;
         else if (rumor.Incarnation == peer.Incarnation && rumor.State <= peer.State) return;
         bool wasHere = peer.IsLive, tookPart = peer.IsParticipant;
-        peer.State = rumor.State;
+        S.SetState(peer, rumor.State);
         peer.Incarnation = rumor.Incarnation;
         peer.Accusers.Clear();
         long memory = _options.TombstoneMicros;

@@ -46,7 +46,7 @@ internal sealed partial class SwimCore
         Mutants.Swap(Mutant.SwimStartForgotten, ref start, 1u);
         S.Own = new SwimPeer(S.Self) { State = PeerState.Alive, Owner = S.Self };
         S.Peers.Add(S.Own);
-        S.Participants = 1;
+        S.Participants = S.Live = 1;
         AnnounceSelf(new Incarnation(start, 0), startup.Properties);
         S.ProbeAt = S.Now + S.Rng.Below(_options.ProbeMicros);
         S.SyncAt = S.Now + _options.JoinMicros;
@@ -130,7 +130,7 @@ internal sealed partial class SwimCore
         if (S.Leaving) return;
         S.Leaving = true;
         S.LeaveBy = S.Now + _options.LeaveMicros;
-        S.Own.State = PeerState.Left;
+        S.SetState(S.Own, PeerState.Left);
         S.Participants--;
         S.ProbeAt = S.SyncAt = S.LoadAt = Instant.Never;
         S.Probe = null;

@@ -41,6 +41,7 @@ internal static class SwimInvariants
                 $"{peer.Id} was {state} at {incarnation} and is {peer.State}");
         }
         Invariant.That(here == s.Participants, "OverrideOrder", $"{s.Participants} counted, {here} take part");
+        Invariant.That(s.Live == s.Peers.Count(static peer => peer.IsLive), "OverrideOrder", $"{s.Live} is not the number of live peers");
         shadow.Rows.Clear();
         foreach (var peer in s.Peers) shadow.Rows.Add((peer.Id, peer.State, peer.Incarnation));
     }

@@ -83,6 +83,9 @@ internal sealed class SwimState
     /// <summary>The number of participants, including this peer.</summary>
     public int Participants;
 
+    /// <summary>The number of live peers, including clients.</summary>
+    public int Live;
+
     /// <summary>A lower bound on the earliest deadline of any row.</summary>
     public long PeerAt = Instant.Never;
 
@@ -104,7 +107,8 @@ internal sealed class SwimState
     /// <summary>The local health score, where 0 is healthy. Each point slows this peer's probes (rule 9).</summary>
     public int Health;
 
-    public List<SwimPeer> Hot = [];
+    /// <summary>The peers whose rumors are being spread, in sending order. A peer must leave the set before its order changes.</summary>
+    public SortedSet<SwimPeer> Hot = new(new FreshestFirst());
     public long LastOrder;
     public long GossipAt = Instant.Never;
     public long LastGossip;
@@ -118,6 +122,13 @@ internal sealed class SwimState
 
     public bool Leaving;
     public long LeaveBy = Instant.Never;
+
+    public void SetState(SwimPeer peer, PeerState state)
+    {
+        if (peer.IsLive) Live--;
+        peer.State = state;
+        if (peer.IsLive) Live++;
+    }
 
     public SwimPeer? Find(PeerId id)
     {
@@ -138,5 +149,10 @@ internal sealed class SwimState
             else high = middle - 1;
         }
         return ~low;
+    }
+
+    private sealed class FreshestFirst : IComparer<SwimPeer>
+    {
+        public int Compare(SwimPeer? x, SwimPeer? y) => x!.Sends != y!.Sends ? x.Sends.CompareTo(y.Sends) : y.Order.CompareTo(x.Order);
     }
 }
