@@ -33,6 +33,9 @@ internal abstract class PeerWindow(ReplicaId id, ulong directory)
     /// <summary>The index of the snapshot that was sent last.</summary>
     public long SnapshotIndex;
 
+    /// <summary>Whether the peer has not confirmed that snapshot yet.</summary>
+    public abstract bool IsReceivingSnapshot { get; }
+
     /// <summary>When the last message from the peer arrived, in the leader's counted time (DESIGN §3).</summary>
     public long Contact;
     public long AckedRound;

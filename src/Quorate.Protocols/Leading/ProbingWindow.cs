@@ -18,6 +18,8 @@ internal abstract class ProbingWindow(ReplicaId id, ulong directory) : PeerWindo
 {
     public ProgressState State;
 
+    public override bool IsReceivingSnapshot => State == ProgressState.Snapshot;
+
     /// <summary>Whether a probe is outstanding.</summary>
     public bool Paused;
 

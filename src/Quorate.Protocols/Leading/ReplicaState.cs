@@ -86,13 +86,20 @@ internal abstract class ReplicaState(ReadRounds reads)
     /// <summary>
     /// Adopts a stored snapshot and compacts the log, keeping <paramref name="trailingBytes"/> before it for slow peers. It also keeps, up
     /// to a limit, the entries that follow a snapshot in transit; otherwise its receiver would need one after another (raft.md §11.7).
+    /// That includes a peer that has installed the previous snapshot and still fetches those entries, unless the host keeps no log at all.
     /// </summary>
-    public void Compact(in SnapshotIdentity stored, long keepFrom, long trailingBytes, IEnumerable<PeerWindow> receivers, Outbox outbox)
+    public void Compact(in SnapshotIdentity stored, long keepFrom, long trailingBytes, IEnumerable<PeerWindow> responsive, Outbox outbox)
     {
+        long previous = Snapshot.Index;
+        bool keepsAfterPrevious = previous > 0 && previous < stored.Index && keepFrom <= stored.Index;
         Snapshot = stored;
         long begin = Math.Max(Log.TrailingBegin(stored.Index, trailingBytes), Math.Min(keepFrom - 1, stored.Index));
         long bound = Log.TrailingBegin(stored.Index, 4 * trailingBytes);
-        foreach (var p in receivers) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
+        foreach (var p in responsive)
+        {
+            if (p.IsReceivingSnapshot) begin = Math.Max(bound, Math.Min(begin, p.SnapshotIndex));
+            else if (keepsAfterPrevious && p.SnapshotIndex == previous && p.Match >= bound) begin = Math.Min(begin, p.Match);
+        }
         if (begin > Log.BeginIndex) Log.BeginAt(begin);
         outbox.PersistLogBegin(Log.BeginIndex, Log.BeginTerm, stored);
         outbox.Log("log begins behind, snapshot", Log.BeginIndex, stored.Index);

@@ -15,8 +15,7 @@ internal sealed partial class MultiPaxosCore
         if (S.IsSuperseded(snapshot) || S.BaseLost) return;
         Invariant.That(snapshot.Index <= S.Chosen && S.Log.Matches(snapshot.Index, snapshot.Term), "SnapshotSound", $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log");
         Rules.Reached(Rule.LogBeginsLater);
-        var receivers = S.Peers.Where(p => p.State == PeerMode.Snapshot && HasRecentContact(p));
-        S.Compact(snapshot, keepFrom, _options.TrailingBytes, receivers, _out);
+        S.Compact(snapshot, keepFrom, _options.TrailingBytes, S.Peers.Where(HasRecentContact), _out);
         S.ForgetConfigurations();
     }
 

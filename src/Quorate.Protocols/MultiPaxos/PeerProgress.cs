@@ -21,6 +21,8 @@ internal sealed class PeerProgress(ReplicaId id, ulong directory) : PeerWindow(i
 {
     public PeerMode State;
 
+    public override bool IsReceivingSnapshot => State == PeerMode.Snapshot;
+
     /// <summary>The round after which the promise was requested, or -1 if the next heartbeat must request it.</summary>
     public long AskedRound = -1;
 

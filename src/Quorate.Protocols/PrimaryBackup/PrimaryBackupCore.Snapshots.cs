@@ -15,8 +15,7 @@ internal sealed partial class PrimaryBackupCore
         if (S.IsSuperseded(snapshot) || S.NeedsState) return;
         bool sound = snapshot.Index <= S.Commit && S.Log.Matches(snapshot.Index, snapshot.Term);
         Invariant.That(sound, "SnapshotSound", $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log");
-        var receivers = S.Peers.Where(p => p.State == ProgressState.Snapshot && HasRecentContact(p));
-        S.Compact(snapshot, keepFrom, _options.TrailingBytes, receivers, _out);
+        S.Compact(snapshot, keepFrom, _options.TrailingBytes, S.Peers.Where(HasRecentContact), _out);
     }
 
     // ---- Sender

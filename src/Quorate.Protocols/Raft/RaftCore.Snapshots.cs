@@ -16,8 +16,7 @@ internal sealed partial class RaftCore
         Invariant.That(snapshot.Index <= S.Commit && S.Log.Matches(snapshot.Index, snapshot.Term), "SnapshotSound", $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log");
         Rules.Reached(Rule.LogCompacted);
         Rules.Reached(Rule.LogHeldForAStream, Array.Exists(S.Peers, p => p.State == ProgressState.Snapshot));
-        var receivers = S.Peers.Where(p => p.State == ProgressState.Snapshot && HasRecentContact(p));
-        S.Compact(snapshot, keepFrom, _options.TrailingBytes, receivers, _out);
+        S.Compact(snapshot, keepFrom, _options.TrailingBytes, S.Peers.Where(HasRecentContact), _out);
         S.ForgetConfigurations();
     }
 

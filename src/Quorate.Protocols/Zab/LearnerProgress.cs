@@ -24,6 +24,8 @@ internal sealed class LearnerProgress(ReplicaId id, ulong directory) : PeerWindo
 {
     public LearnerState State;
 
+    public override bool IsReceivingSnapshot => State == LearnerState.Snapshot;
+
     /// <summary>The discovery steps, in order: CEPOCH was received, NEWEPOCH was sent, and a valid ACK-E was received.</summary>
     public bool SentCEpoch;
     public bool GotNewEpoch;

@@ -14,8 +14,7 @@ internal sealed partial class ZabCore
         Invariant.That(snapshot.Index <= S.Commit && S.Log.Matches(snapshot.Index, snapshot.Term), "Z-SNAPSHOT",
             $"snapshot ({snapshot.Index}, {snapshot.Term}) is not of this log"); // ZOOKEEPER-1558
         Rules.Reached(Rule.ZabLogCompacted);
-        var receivers = S.Learners.Where(p => p.State == LearnerState.Snapshot && HasRecentContact(p));
-        S.Compact(snapshot, keepFrom, _options.TrailingBytes, receivers, _out);
+        S.Compact(snapshot, keepFrom, _options.TrailingBytes, S.Learners.Where(HasRecentContact), _out);
         S.ForgetConfigurations();
     }
 
