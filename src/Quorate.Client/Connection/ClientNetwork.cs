@@ -11,7 +11,9 @@ namespace Quorate.Client;
 /// </summary>
 internal sealed class ClientNetwork(Action<Action> post, SslClientAuthenticationOptions? tls = null) : INetwork, IDisposable
 {
-    private readonly byte[] _buffer = new byte[64 * 1024];
+    /// <summary>The read buffer, which all clients of one loop share. It holds nothing between two reads.</summary>
+    [ThreadStatic] private static byte[]? t_buffer;
+
     private readonly List<ClientConnection> _connections = [];
     private uint _dials;
 
@@ -64,7 +66,7 @@ internal sealed class ClientNetwork(Action<Action> post, SslClientAuthentication
         {
             var connection = _connections[i];
             if (connection.IsConnecting && connection.CanWrite) connection.CompleteConnect();
-            if (connection.CanRead) connection.Receive(_buffer);
+            if (connection.CanRead) connection.Receive(t_buffer ??= new byte[64 * 1024]);
             connection.NotifyClosed();
         }
     }
