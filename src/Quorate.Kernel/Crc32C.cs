@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Numerics;
 using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics;
 using System.Runtime.Intrinsics.X86;
 
@@ -12,7 +13,7 @@ namespace Quorate.Kernel;
 /// </summary>
 internal static class Crc32C
 {
-    private const int Lane = 128;
+    private const int Lane = 128, LaneWords = Lane / sizeof(ulong);
 
     private static readonly Vector128<ulong> s_overOne = Vector128.CreateScalar((ulong)Ahead(Lane)), s_overTwo = Vector128.CreateScalar((ulong)Ahead(2 * Lane));
 
@@ -49,11 +50,12 @@ internal static class Crc32C
     private static uint ThreeLanes(uint state, ReadOnlySpan<byte> bytes, Vector128<ulong> overOne, Vector128<ulong> overTwo)
     {
         ulong first = state, second = 0, third = 0;
-        for (int i = 0; i < Lane; i += 8)
+        var words = MemoryMarshal.Cast<byte, ulong>(bytes[..(3 * Lane)]); // its length is constant, so the loop needs no bounds checks
+        for (int i = 0; i < LaneWords; i++)
         {
-            first = Sse42.X64.Crc32(first, BinaryPrimitives.ReadUInt64LittleEndian(bytes[i..]));
-            second = Sse42.X64.Crc32(second, BinaryPrimitives.ReadUInt64LittleEndian(bytes[(Lane + i)..]));
-            third = Sse42.X64.Crc32(third, BinaryPrimitives.ReadUInt64LittleEndian(bytes[(2 * Lane + i)..]));
+            first = Sse42.X64.Crc32(first, words[i]);
+            second = Sse42.X64.Crc32(second, words[LaneWords + i]);
+            third = Sse42.X64.Crc32(third, words[2 * LaneWords + i]);
         }
         return (uint)(Over(first, overTwo) ^ Over(second, overOne) ^ third);
     }

@@ -7,7 +7,7 @@ namespace Quorate.Storage.FileSystem;
 internal sealed class FileDisk : IDisk, IDisposable
 {
     /// <summary>The event loop may sync inline while syncs take less than this (DESIGN §4).</summary>
-    private const double FastSyncMicros = 300;
+    private const double FastSyncMicros = 500;
     private readonly Queue<DiskWork> _done = new();
     private readonly object _gate = new();
     private readonly Action _wakeup;

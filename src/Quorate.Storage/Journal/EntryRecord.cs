@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Numerics;
 
 namespace Quorate.Storage;
 
@@ -40,8 +41,9 @@ internal static class EntryRecord
 
     private static uint HeadCheck(ReadOnlySpan<byte> head, int partition, long index)
     {
-        uint state = System.Numerics.BitOperations.Crc32C(~0u, (ulong)index);
-        state = System.Numerics.BitOperations.Crc32C(state, (uint)partition);
-        return ~Crc32C.Continue(state, head[..12]);
+        uint state = BitOperations.Crc32C(~0u, (ulong)index);
+        state = BitOperations.Crc32C(state, (uint)partition);
+        state = BitOperations.Crc32C(state, BinaryPrimitives.ReadUInt64LittleEndian(head));
+        return ~BitOperations.Crc32C(state, BinaryPrimitives.ReadUInt32LittleEndian(head[8..]));
     }
 }
