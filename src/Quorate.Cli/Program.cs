@@ -26,29 +26,33 @@ internal static class Program
 {
     public const int UsageError = 2;
 
-    public static int Main(string[] args)
+    /// <summary>Runs a command. A member does not load the other commands, which would cost it startup time and memory.</summary>
+    public static int Main(string[] args) => args is ["serve", ..] ? Run(RootOf(ServeCommand.Create()), args) : RunAny(args);
+
+    private static int RunAny(string[] args)
     {
         if (Console.IsOutputRedirected) Spectre.Console.AnsiConsole.Profile.Width = 140;
         return Run(Root(), args);
     }
 
-    /// <summary>Creates the command tree. The root is a plain command, so that its name does not depend on the executable.</summary>
-    internal static Command Root()
+    /// <summary>Creates the tree of all commands.</summary>
+    internal static Command Root() => RootOf(
+        ServeCommand.Create(), DevCommand.Create(), StatusCommand.Create(), MembersCommand.Create(), GroupsCommand.Create(),
+        ExportCommand.Create(), LoadCommand.Create(), PrimitiveCommands.List(), PrimitiveCommands.Delete(),
+        LockCommand.Create(), HolderCommand.Create(), MapCommand.Create(), CounterCommand.Create(), GossipCommand.Create(),
+        QueueCommand.Create(), MessageCommands.Publish(), MessageCommands.Subscribe(), ShellCommand.Create(), Backup.BackupCommand.Create(),
+        SessionsCommand.Create(), BreakCommand.Create(), RestoreCommand.Create(), Import.ImportCommand.Create(), RingCommand.Create(),
+        KeysCommand.Create(), UserCommand.Create(), SettingsCommand.Create(), TransferCommand.Create(), RecoverCommand.Create(),
+        BenchCommand.Create(), SimCommand.Create(), ExploreCommand.Create(), ChaosCommand.Create(), ReplayCommand.Create());
+
+    /// <summary>Creates a root. It is a plain command, so that its name does not depend on the executable.</summary>
+    private static Command RootOf(params Command[] commands)
     {
-        var version = new Option<bool>("--version") { Description = "Show the version", Action = new ShowVersion() };
         var root = new Command("quorate", "Distributed coordination for .NET: embed it, run it, or point your ZooKeeper clients at it.")
         {
-            new HelpOption(), version, ServeCommand.Create(), DevCommand.Create(), StatusCommand.Create(), MembersCommand.Create(),
-                GroupsCommand.Create(), ExportCommand.Create(), LoadCommand.Create(),
-                PrimitiveCommands.List(), PrimitiveCommands.Delete(),
-                LockCommand.Create(), HolderCommand.Create(), MapCommand.Create(), CounterCommand.Create(), GossipCommand.Create(),
-                QueueCommand.Create(), MessageCommands.Publish(), MessageCommands.Subscribe(),
-                ShellCommand.Create(), Backup.BackupCommand.Create(),
-                SessionsCommand.Create(), BreakCommand.Create(),
-                RestoreCommand.Create(), Import.ImportCommand.Create(),
-                RingCommand.Create(), KeysCommand.Create(), UserCommand.Create(), SettingsCommand.Create(), TransferCommand.Create(), RecoverCommand.Create(), BenchCommand.Create(),
-                SimCommand.Create(), ExploreCommand.Create(), ChaosCommand.Create(), ReplayCommand.Create(),
+            new HelpOption(), new Option<bool>("--version") { Description = "Show the version", Action = new ShowVersion() },
         };
+        foreach (var command in commands) root.Add(command);
         return WithExamples(root);
     }
 
