@@ -69,6 +69,30 @@ public class IdleTests
         }
     }
 
+    [Theory]
+    [InlineData(1)]
+    [InlineData(16)]
+    public void The_writes_of_one_turn_cost_six_frames_and_one_sync_per_member(int writes)
+    {
+        const int Turns = 100, MillisPerTurn = 6, HeartbeatFrames = 2 * 4 * ((Turns * MillisPerTurn / 25) + 2);
+        var stage = Idle("raft", Limits.ServeWithoutLeaderMicros);
+        var client = stage.Welcome(stage.Leader);
+        stage.Street.Run(500);
+        long Frames() => stage.Residents.Sum(r => r.Member.Mesh.FramesReceived);
+        long Syncs() => stage.Residents.Sum(r => r.Member.Store.Journal.BatchesWritten);
+        var (frames, syncs) = (Frames(), Syncs());
+
+        for (int turn = 0; turn < Turns; turn++)
+        {
+            for (int i = 0; i < writes; i++) client.Write("w" + turn);
+            stage.Street.Run(MillisPerTurn);
+            Assert.Equal("applied w" + turn, client.Heard[^1]);
+        }
+
+        Assert.InRange(Frames() - frames, 4 * Turns, (6 * Turns) + HeartbeatFrames);
+        Assert.Equal(3 * Turns, Syncs() - syncs);
+    }
+
     [Fact]
     public void What_a_client_asks_behind_the_turn_of_its_partition_wakes_the_member_at_once()
     {
