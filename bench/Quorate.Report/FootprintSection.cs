@@ -30,12 +30,12 @@ internal sealed class FootprintSection(Run run, Cluster[] clusters)
     private async Task IdleAsync()
     {
         foreach (var cluster in clusters) await Systems.CreateGroupAsync(run, cluster, "idle", 1);
-        await run.DelayAsync(run.Size(40, 0)); // until tiered compilation has finished with periodic code
+        await run.DelayAsync(run.Size(75, 0)); // code that runs once per second is recompiled after 30 and after 60 calls
         Row("idle member, % of one core", await Task.WhenAll(clusters.Select(async cluster =>
         {
             double[] before = cluster.Each(static process => process.TotalProcessorTime.TotalSeconds);
             var clock = Stopwatch.StartNew();
-            await run.DelayAsync(run.Size(20, 1));
+            await run.DelayAsync(run.Size(15, 1));
             return cluster.Each(static process => process.TotalProcessorTime.TotalSeconds)
                 .Zip(before, (now, then) => 100 * (now - then) / clock.Elapsed.TotalSeconds).ToArray();
         })));
@@ -87,7 +87,9 @@ internal sealed class FootprintSection(Run run, Cluster[] clusters)
 
     private async Task<double[]> DiskAsync(Cluster cluster)
     {
-        string usage = await Shell.OutputAsync(["du", "-sB1", .. Enumerable.Range(0, 3).Select(cluster.DataOf)], run.Cancelled);
+        string[] command = ["du", "-sB1", .. Enumerable.Range(0, 3).Select(cluster.DataOf)];
+        string usage = "";
+        await cluster.RetryAsync(async () => usage = await Shell.OutputAsync(command, run.Cancelled)); // du fails if a file is renamed
         return [.. usage.Split('\n').Select(static line => double.Parse(line.Split('\t')[0], CultureInfo.InvariantCulture) / 1e6)];
     }
 
