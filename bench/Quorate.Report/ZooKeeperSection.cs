@@ -13,6 +13,7 @@ internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeep
     private readonly Cluster[] _all = [quorate, zookeeper, bare];
 
     private double WarmSeconds => run.Size(100, 2);
+    private double OwnWarmSeconds => run.Size(40, 1);
 
     public static async Task MeasureAsync(Run run)
     {
@@ -33,7 +34,7 @@ internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeep
 
     private async Task WarmAsync()
     {
-        foreach (var (cluster, seconds) in new[] { (zookeeper, WarmSeconds), (quorate, run.Size(15, 1)) })
+        foreach (var (cluster, seconds) in new[] { (zookeeper, WarmSeconds), (quorate, OwnWarmSeconds) })
         {
             run.Log($"warming up {cluster.Name} for {seconds} s");
             Workload.Writes.Prepare(run, cluster);
@@ -50,8 +51,9 @@ internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeep
     {
         string version = FourLetterClient.Send(zookeeper.Servers[0], "srvr").Split(':', '-', ',')[1].Trim();
         run.Page.Section("Comparison with ZooKeeper", $"""
-            Three servers of ZooKeeper {version} also sync each write on a majority. They are first warmed up for {WarmSeconds} s. One
-            thread generates the load and checks every reply. Unless a row says otherwise, it uses 30 connections with 16 requests in
+            Three servers of ZooKeeper {version} also sync each write on a majority. They are first warmed up for {WarmSeconds} s, and
+            Quorate for {OwnWarmSeconds} s.
+            One thread generates the load and checks every reply. Unless a row says otherwise, it uses 30 connections with 16 requests in
             flight on each. A single connection goes to the leader. A factor above 1 means that Quorate is faster than ZooKeeper.
 
             The bare data path estimates the limit of this machine. Its three processes only send, write and sync the requests, one batch
@@ -104,7 +106,7 @@ internal sealed class ZooKeeperSection(Run run, Cluster quorate, Cluster zookeep
         Func<Task<double>> portWrites = () => PortAsync(Workload.Writes), portReads = () => PortAsync(Workload.Reads),
             sets = () => load.ManyAsync(plain.SetAsync), gets = () => load.ManyAsync(plain.GetAsync),
             groupSets = () => load.ManyAsync(grouped.SetAsync);
-        foreach (var warmUp in new[] { sets, gets, portWrites, groupSets, gets, groupSets, sets }) await warmUp();
+        await run.AlternateAsync([sets, gets, portWrites, groupSets], static warmUp => warmUp());
         var rates = await run.AlternateAsync([portWrites, sets, groupSets, portReads, gets], static measure => measure());
         return
         [
