@@ -1,8 +1,11 @@
+using System.Runtime.CompilerServices;
+
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
 /// Restores a snapshot. Rows arrive in any order with their own numbers. Sibling links, hashes, index, owners and digest are rebuilt at the
-/// end, and the digest must equal the one in the first slice.
+/// end, and the digest must equal the one in the first slice. Those loops are optimized at their first call, because a restart is over before
+/// tiered compilation reaches them.
 /// </summary>
 internal sealed partial class DataTree
 {
@@ -50,6 +53,7 @@ internal sealed partial class DataTree
         return true;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private bool EndRows()
     {
         if (_restoreBad || !_restoreBegun || _nodes != _restoreNodes || !_rows.IsCovered(Root) || IsFree(Root) || _rows[Root].Parent != 0) return false;
@@ -72,6 +76,7 @@ internal sealed partial class DataTree
     }
 
     /// <summary>Rebuilds hashes, digest, sizes and owners. Returns false if a row is unreachable from the root.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private bool Index()
     {
         int reached = 0, length = 0;

@@ -261,27 +261,5 @@ internal sealed partial class DataTree : IStateMachine, ISlicedMachine, ISweepin
         return Hash64.Of(_slabs.Span(row.Data, row.StoredLength), Hash64.Mix(row.PathHash, (ulong)row.DataLength));
     }
 
-    private ulong StatFingerprint(int node)
-    {
-        ref var row = ref _rows[node];
-        ulong h = Hash64.Mix(row.PathHash, (ulong)row.Czxid);
-        h = Hash64.Mix(h, (ulong)row.Ctime);
-        h = Hash64.Mix(h, _access.HashOf(row.Access));
-        if (row.Side == 0)
-        {
-            h = Hash64.Mix(h, (ulong)row.Czxid);
-            h = Hash64.Mix(h, (ulong)row.Czxid);
-            h = Hash64.Mix(h, (ulong)row.Ctime);
-            h = Hash64.Mix(h, 0);
-            h = Hash64.Mix(h, 0);
-            return Hash64.Mix(h, 0);
-        }
-        ref var side = ref _sides[row.Side];
-        h = Hash64.Mix(h, (ulong)side.Mzxid);
-        h = Hash64.Mix(h, (ulong)side.Pzxid);
-        h = Hash64.Mix(h, (ulong)side.Mtime);
-        h = Hash64.Mix(h, (ulong)side.Owner);
-        h = Hash64.Mix(h, (ulong)(uint)side.Version << 32 | (uint)side.Cversion);
-        return Hash64.Mix(h, (uint)side.Aversion);
-    }
+    private ulong StatFingerprint(int node) => _rows[node].StatFingerprint(_sides, _access);
 }

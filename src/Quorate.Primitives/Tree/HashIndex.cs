@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Quorate.Primitives.Tree;
 
 /// <summary>A row that is found by a hash.</summary>
@@ -61,6 +63,7 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
     }
 
     /// <summary>Indexes all rows that are in use, in a table of the final size. Growing it would visit each row at random again.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)] // it runs once, at startup
     public void Rebuild(int count, IEncodedRows table)
     {
         int slots = FirstSlots;
@@ -107,8 +110,10 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
 
         public int Used { get; private set; }
 
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         public HashSlot At(int slot) => new(_chunks[slot >> ChunkBits] is { } chunk ? chunk[slot & _chunkMask] : 0);
 
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         public void Set(int slot, HashSlot content) =>
             (_chunks[slot >> ChunkBits] ??= GC.AllocateArray<int>(_chunkMask + 1, pinned: true))[slot & _chunkMask] = content.Bits;
 
@@ -133,6 +138,7 @@ internal sealed class HashIndex<TRow>(StructPool<TRow> rows)
             return 0;
         }
 
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
         public void Add(ulong hash, int row)
         {
             int slot = (int)hash & _mask;

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Quorate.Primitives.Tree;
 
 /// <summary>The source of the data that a read of a node returns.</summary>
@@ -54,6 +56,31 @@ internal struct NodeRow : IHashed
     {
         if (Side != 0) Prefetch.Struct(ref sides[Side]);
         Prefetch.Bytes(slabs.Span(Data, StoredLength));
+    }
+
+    /// <summary>Hashes the node's stat for the tree's digest. The result does not depend on whether the node has a side.</summary>
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)] // a restore calls it for every node, before tiered compilation begins
+    public readonly ulong StatFingerprint(StructPool<NodeSide> sides, AccessLists lists)
+    {
+        ulong h = Hash64.Mix(PathHash, (ulong)Czxid);
+        h = Hash64.Mix(h, (ulong)Ctime);
+        h = Hash64.Mix(h, lists.HashOf(Access));
+        if (Side == 0)
+        {
+            h = Hash64.Mix(h, (ulong)Czxid);
+            h = Hash64.Mix(h, (ulong)Czxid);
+            h = Hash64.Mix(h, (ulong)Ctime);
+            h = Hash64.Mix(h, 0);
+            h = Hash64.Mix(h, 0);
+            return Hash64.Mix(h, 0);
+        }
+        ref var side = ref sides[Side];
+        h = Hash64.Mix(h, (ulong)side.Mzxid);
+        h = Hash64.Mix(h, (ulong)side.Pzxid);
+        h = Hash64.Mix(h, (ulong)side.Mtime);
+        h = Hash64.Mix(h, (ulong)side.Owner);
+        h = Hash64.Mix(h, (ulong)(uint)side.Version << 32 | (uint)side.Cversion);
+        return Hash64.Mix(h, (uint)side.Aversion);
     }
 }
 

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+
 namespace Quorate.Primitives.Tree;
 
 /// <summary>
@@ -16,7 +18,11 @@ internal sealed class StructPool<T>
     public int Limit { get; private set; } = 1;
 
     /// <summary>The slot must have been covered by <see cref="Cover"/> or <see cref="Extend"/>.</summary>
-    public ref T this[int slot] => ref _chunks[slot >> ChunkBits]![slot & ChunkMask];
+    public ref T this[int slot]
+    {
+        [MethodImpl(MethodImplOptions.AggressiveInlining)]
+        get => ref _chunks[slot >> ChunkBits]![slot & ChunkMask];
+    }
 
     /// <summary>Appends a zeroed slot.</summary>
     public int Extend()
@@ -43,6 +49,7 @@ internal sealed class StructPool<T>
         if ((Limit & ChunkMask) == 0) _chunks[Limit >> ChunkBits] = null;
     }
 
+    [MethodImpl(MethodImplOptions.AggressiveInlining)]
     public bool IsCovered(int slot) => slot > 0 && slot < Limit && _chunks[slot >> ChunkBits] is not null;
 
     public void Clear()
