@@ -75,7 +75,7 @@ public class FootprintTests
     public void A_quiet_partition_takes_its_snapshot_early_and_releases_surplus_segments()
     {
         using var g = new Ground(StorageLevel.Disk, simulated: true, segmentBytes: 256 * 1024);
-        g.Options = g.Options with { SnapshotDueBytes = 512 * 1024 };
+        g.Options = g.Options with { SnapshotDueBytes = 2_000_000 };
         var journal = g.Open().Journal;
         var entries = Enumerable.Repeat(new Entry(EntryKind.Command, Payload.Of(new byte[8])), 1_000).ToArray();
         Append(38);
@@ -83,6 +83,7 @@ public class FootprintTests
         const long Short = SnapshotTiming.ShortReplay, Few = SnapshotTiming.QuietEntries;
         Assert.False(IsDue(0, Short));
         Assert.False(IsDue(1_000_000, Short));
+        timing = new SnapshotTiming();
         Assert.False(IsDue(2_000_000, Short + Few + 1));
         Assert.False(IsDue(2_999_999, Short + 2 * Few + 1));
         Assert.True(IsDue(3_000_000, Short + 2 * Few + 1));
@@ -105,6 +106,18 @@ public class FootprintTests
                 g.Settle();
             }
         }
+    }
+
+    [Theory]
+    [InlineData(SnapshotTiming.ShortReplay, false)]
+    [InlineData(SnapshotTiming.ShortReplay + 1, true)]
+    public void The_end_of_a_burst_releases_surplus_segments_even_if_no_snapshot_is_due(long applied, bool releases)
+    {
+        using var g = Story.Filled();
+        var timing = new SnapshotTiming();
+        for (int second = 0; second < 2; second++)
+            Assert.False(timing.IsDue(g.Log, g.Store.Journal, new Instant(second * 1_000_000, 0), int.MaxValue, applied, applied));
+        Assert.Equal(releases, g.Store.Journal.ReleasesSurplus);
     }
 
     [Fact]

@@ -82,7 +82,7 @@ internal sealed partial class PartitionLog(Journal journal, int number) : IEntry
         _journal.Snapshots?.SetStateBytes(Number, stateBytes);
         long since = _writtenBytes - _writtenAtSnapshot;
         if (Map.Last <= NewestSnapshot.Index) return false;
-        if (since > Math.Max(_journal.Options.SnapshotDueBytes, isEarly ? stateBytes / 4 : stateBytes)) return true;
+        if (since > Math.Max(_journal.Options.SnapshotDueBytes, stateBytes) / (isEarly ? 4 : 1)) return true;
         // When space is low, only a log that pins the oldest segment needs a snapshot. Any other would take one per entry and free nothing.
         bool mayPin = _journal.LowSpace || (since > _journal.Options.SnapshotDueBytes && _journal.PinsOldest(_oldestAtLeast));
         return _snapshotAsked || (mayPin && _journal.IsInOldest(_oldestAtLeast) && _journal.IsInOldest(OldestBatch()));

@@ -11,15 +11,19 @@ internal sealed class SnapshotTiming
 
     private const long PeriodMicros = 1_000_000;
 
-    private long _replayEnd, _periodStart, _appliedAtStart;
+    private long _replayEnd, _periodStart, _appliedAtStart, _appliedWhenQuiet;
 
     /// <summary>Determines whether a routine snapshot should begin now.</summary>
     public bool IsDue(PartitionLog log, Journal journal, Instant now, long stateBytes, long applied, long committed)
     {
         long snapshot = log.NewestSnapshot.Index;
-        bool isEarly = EndsQuietPeriod(now, applied) && applied - snapshot > ShortReplay && committed - applied <= QuietEntries;
-        if (!log.SnapshotDue(stateBytes, isEarly)) return false;
-        journal.ReleasesSurplus |= isEarly;
+        bool isQuiet = EndsQuietPeriod(now, applied) && committed - applied <= QuietEntries;
+        if (isQuiet)
+        {
+            journal.ReleasesSurplus |= applied - _appliedWhenQuiet > ShortReplay; // a burst has ended
+            _appliedWhenQuiet = applied;
+        }
+        if (!log.SnapshotDue(stateBytes, isEarly: isQuiet && applied - snapshot > ShortReplay)) return false;
         return log.LowSpace || HasReplayed(snapshot, applied, committed);
     }
 
