@@ -65,6 +65,7 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
         foreach (var type in externals.Classes) ShapeOf(type);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)] // inlining it for every field of every class would add seconds to a start
     public void Ref(object? o)
     {
         if (o is null)
@@ -92,6 +93,7 @@ internal sealed class ImageWriter(ImageExternals externals, Func<Connection, boo
         else Object(o);
     }
 
+    [MethodImpl(MethodImplOptions.NoInlining)] // as for Ref
     internal void Raw<T>(T value) => Unsafe.WriteUnaligned(ref MemoryMarshal.GetReference(_out.Take(Unsafe.SizeOf<T>())), value);
 
     private void Named(ImageRef kind, string text)
