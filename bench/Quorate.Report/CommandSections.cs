@@ -64,7 +64,7 @@ internal static class CommandSections
         ];
         foreach (var (part, description) in run.Size(parts, parts[..1]))
         {
-            string arguments = $"groups --only {part} --seconds 1";
+            string arguments = $"groups --only {part} --seconds 3";
             run.Page.Text($"    ./quorate bench {arguments}\n\n{description}");
             run.Page.Measurements(await OutputAsync(run, arguments));
         }
