@@ -98,6 +98,7 @@ public sealed class MapEditingTests(MapCluster cluster)
         ];
         var map = cluster.Client.GetMap<int, byte[]>("exact");
         await using var tab = await cluster.OpenAsync("");
+        await tab.Page.EvaluateAsync(DelaySaveResponses);
         foreach (var (key, (stored, shown, typed, saved)) in cases.Index())
         {
             await map.SetAsync(key, Encoding.Latin1.GetBytes(stored));
@@ -163,7 +164,25 @@ public sealed class MapEditingTests(MapCluster cluster)
         await Expect(tab.Main).ToContainTextAsync("Never");
     }
 
-    private static async Task SaveAsync(ConsoleTab tab) => Assert.Equal(200, await ChangeAsync(tab, () => tab.Button("Save").ClickAsync()));
+    /// <summary>Makes the page process the response to a save late, as it does on a busy machine.</summary>
+    private const string DelaySaveResponses = """
+        () => {
+          const send = fetch;
+          window.fetch = async (url, options) => {
+            const response = await send(url, options);
+            if (options?.method === 'PUT') await new Promise(resolve => setTimeout(resolve, 300));
+            return response;
+          };
+        }
+        """;
+
+    /// <summary>Saves, and waits until the page has processed the response. Before that, it would ask to confirm a navigation.</summary>
+    private async Task SaveAsync(ConsoleTab tab)
+    {
+        const string MayLeave = "dispatchEvent(new Event('beforeunload', { cancelable: true }))";
+        Assert.Equal(200, await ChangeAsync(tab, () => tab.Button("Save").ClickAsync()));
+        await cluster.Members.WaitUntilAsync(() => tab.Page.EvaluateAsync<bool>(MayLeave), "the page has no unsaved changes");
+    }
 
     private static async Task<int> ChangeAsync(ConsoleTab tab, Func<Task> click) =>
         (await tab.Page.RunAndWaitForResponseAsync(click, response => response.Request.Method == "PUT")).Status;
