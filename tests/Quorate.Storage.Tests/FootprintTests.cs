@@ -121,6 +121,30 @@ public class FootprintTests
     }
 
     [Fact]
+    public void An_idle_partition_does_not_keep_the_segments_of_a_burst()
+    {
+        using var g = new Ground(StorageLevel.Disk, simulated: true, segmentBytes: 256 * 1024);
+        var journal = g.Open().Journal;
+        g.AppendTo(1, 1, 1, new Entry(EntryKind.Command, Payload.Of("idle"u8.ToArray())));
+        int last = 0;
+        while (journal.Segments.Ring < 6)
+        {
+            g.Append(++last, 1, new string('b', 7_000));
+            g.Settle();
+        }
+        journal.ReleasesSurplus = true;
+        g.LogBegin(last, 1, g.Snapshot(last, 1, "s").Identity);
+        for (int i = 0; i < 20; i++) g.Pump(100_000);
+        Assert.Equal((1, Journal.MinSpares), journal.Segments);
+        Assert.Equal(EntryRead.Here, journal.Partition(1).Read(1, out var moved));
+        Assert.Equal("idle"u8, moved.Payload);
+
+        long written = journal.BytesWritten;
+        for (int i = 0; i < 20; i++) g.Pump(100_000);
+        Assert.Equal(written, journal.BytesWritten);
+    }
+
+    [Fact]
     public void Only_urgent_and_received_snapshots_are_awaited()
     {
         using var g = Story.Filled();

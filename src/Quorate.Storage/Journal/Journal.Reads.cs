@@ -5,8 +5,7 @@ namespace Quorate.Storage;
 /// </summary>
 internal sealed partial class Journal
 {
-    private readonly List<Segment> _leaving = [];      // freed segments to delete once their reads finish
-    private readonly List<PartitionLog> _movers = [];  // logs whose move waits for a read
+    private readonly List<Segment> _leaving = []; // freed segments to delete once their reads finish
     private int _readsUnderWay;
 
     internal long BytesUnderRead { get; private set; }
@@ -18,12 +17,6 @@ internal sealed partial class Journal
         _recent.OnMiss(work.Length);
         foreach (ref readonly var piece in work.Pieces) piece.Segment.Reads++;
         _disk.Submit(DiskQueue.Reads, work);
-    }
-
-    /// <summary>Resumes a partition's move at a later poll.</summary>
-    internal void MoveLater(PartitionLog log)
-    {
-        if (!_movers.Contains(log)) _movers.Add(log);
     }
 
     internal void LogDamage(string text) => _eventLog.Log(LogEvent.Damage, 3, text);
@@ -39,11 +32,5 @@ internal sealed partial class Journal
         }
         if (work.Failure is { } failure) LogDamage($"log entries could not be read from the journal: {failure.Message}");
         work.Owner.Arrived();
-    }
-
-    private void PollMoves()
-    {
-        for (int i = _movers.Count - 1; i >= 0; i--)
-            if (_movers[i].ContinueMove()) _movers.RemoveAt(i);
     }
 }

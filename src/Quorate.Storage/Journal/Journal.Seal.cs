@@ -33,7 +33,7 @@ internal sealed partial class Journal
         if (Mutants.On(Mutant.AcknowledgeBeforeSync)) Report(batch);
 #endif
         _disk.Submit(DiskQueue.Journal, _write);
-        if (batch.Opening) ConsiderMoves();
+        if (batch.Opening) Mover.VacateOldest();
     }
 
     private void EnterSegment(Segment segment, Batch batch)
@@ -82,7 +82,7 @@ internal sealed partial class Journal
         segment.Used += batch.Length;
         segment.LastBatch = batch.Number;
         _written += batch.Length;
-        CountForMoves(batch.Length);
+        Mover.CountWritten(batch.Length);
         place.Upto = _written;
         _lastNumber = batch.Number;
         _lastChecksum = h.Checksum;

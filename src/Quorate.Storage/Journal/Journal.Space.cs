@@ -1,8 +1,8 @@
 namespace Quorate.Storage;
 
 /// <summary>
-/// Disk space (storage.md §3): creates spare segments, decides which batch may use them, frees segments and moves entries. Running out of
-/// space is not a write failure.
+/// Disk space (storage.md §3): creates spare segments, decides which batch may use them, and frees segments. Running out of space
+/// is not a write failure.
 /// </summary>
 internal sealed partial class Journal
 {
@@ -10,7 +10,7 @@ internal sealed partial class Journal
     private const long RetryMicros = 1_000_000;
     private CreateSegmentWork? _creating;
     private ulong _nextSegment = 1;
-    private long _retryAt, _mayMove;
+    private long _retryAt;
     private bool _cannotCreate;
 
     /// <summary>
@@ -26,7 +26,7 @@ internal sealed partial class Journal
     /// <summary>Gets or sets whether the snapshot reserve is too small. It must grow before new writes are admitted (§3.3).</summary>
     internal bool ReserveShort { get; set; }
 
-    /// <summary>Gets or sets whether surplus spares are deleted because the load has ended. The next segment resets it (§3.2).</summary>
+    /// <summary>Gets or sets whether surplus segments are freed because the load has ended. The next segment resets it (§3.2).</summary>
     internal bool ReleasesSurplus { get; set; }
 
     /// <summary>Gets the numbers of used and spare segments.</summary>
@@ -139,66 +139,8 @@ internal sealed partial class Journal
         }
     }
 
-    /// <summary>
-    /// Runs after a new segment is started. Small logs that pin the oldest segment are copied to the head, as long as their total is small.
-    /// Beyond that, the largest of them take a snapshot (<see cref="PartitionLog.SnapshotDue"/>), because otherwise they would keep
-    /// rewriting each other (§3.2).
-    /// </summary>
-    private void ConsiderMoves()
-    {
-        if (_ring.Count < 3) return;
-        ulong upTo = _ring[0].LastBatch;
-        long together = 0;
-        _small.Clear();
-        foreach (var p in _partitions)
-        {
-            // Only the core releases records, and no snapshot frees them, so record logs may be moved at a much larger size.
-            if (p.LiveBytes > (p.HoldsRecords ? MovedTogetherBytes / 2 : MovedEachBytes)) continue;
-            _small.Add(p);
-            together += p.LiveBytes;
-        }
-        if (together > MovedTogetherBytes)
-        {
-            _small.Sort(static (a, b) => a.LiveBytes != b.LiveBytes ? b.LiveBytes.CompareTo(a.LiveBytes) : a.Number.CompareTo(b.Number));
-            for (int i = 0; i < _small.Count && together > MovedTogetherBytes; i++)
-            {
-                together -= _small[i].LiveBytes;
-                _small[i].AskForSnapshot();
-                _small[i] = null!;
-            }
-        }
-        foreach (var p in _small)
-            if (p is not null && p.OldestBatch() <= upTo) p.Move(upTo);
-        foreach (var p in _partitions)
-        {
-            // A snapshot in progress frees more than a move would.
-            if (_small.Contains(p) || p.IsMoving || !PinsOldest(p.OldestBatch()) || !p.IsStuck() || Snapshots?.IsWriting(p.Number) == true)
-                continue;
-#if MUTANTS
-            if (!Mutants.On(Mutant.StuckLogStays))
-#endif
-            p.Move(upTo, slowly: true);
-        }
-    }
-
-    /// <summary>Moves of stuck logs may take up a quarter of all bytes written.</summary>
-    private const int MovedShare = 4;
-
-    private void CountForMoves(int written) => _mayMove = Math.Min(_mayMove + written / MovedShare, _options.SegmentBytes / MovedShare);
-
-    /// <summary>Charges a move to that budget, or returns false if the budget is spent.</summary>
-    internal bool MayMove(int bytes)
-    {
-        if (_mayMove <= 0) return false;
-        _mayMove -= bytes;
-        return true;
-    }
-
-    private readonly List<PartitionLog> _small = []; // partitions that are small enough to be moved
-
-    /// <summary>Gets the size up to which a log is moved: 1 MiB with the default 64 MiB segments.</summary>
-    internal long MovedEachBytes => _options.SegmentBytes / 64;
-    internal long MovedTogetherBytes => _options.SegmentBytes;
+    /// <summary>Gets the last batch in the oldest segment.</summary>
+    internal ulong EndOfOldest => _ring[0].LastBatch;
 
     /// <summary>Gets the bytes written after the oldest segment.</summary>
     internal long BytesBehindOldest => _written - (_ring.Count > 1 ? _ring[1].Before : _written);

@@ -45,6 +45,7 @@ internal sealed partial class Journal
         _write = new JournalWrite(options.Level == StorageLevel.Disk);
         _batchLimit = options.SegmentBytes / 4;
         _limit = new LogLimit(this);
+        Mover = new LogMover(this);
         _recent = new RecentBytes(options, (int)Math.Min(Math.Min(ChunkBytes, options.SegmentBytes / 4 + 64 * 1024), Math.Max(options.RecentBytes / 2, MinChunkBytes)));
     }
 
@@ -79,6 +80,7 @@ internal sealed partial class Journal
     internal bool IsInMemory => _options.Level == StorageLevel.Memory;
 
     internal BatchTable Table { get; } = new();
+    internal LogMover Mover { get; }
 
     /// <summary>Returns the bytes of journal that were written after a batch; 0 if the batch itself has not been written.</summary>
     internal long BytesSince(ulong batch) => Table.Has(batch) && Table[batch].Segment is not null ? _written - Table[batch].Upto : 0;
@@ -132,7 +134,7 @@ internal sealed partial class Journal
         {
             if (log.ForgottenIn > _durableNumber) return false;
             _partitions.Remove(log);
-            _movers.Remove(log);
+            Mover.Cancel(log);
             _droppedUpTo = _lastNumber;
         }
         return _durableNumber >= _droppedUpTo;
@@ -169,7 +171,7 @@ internal sealed partial class Journal
     {
         if (Failed is not null) return;
         _now = now.Micros;
-        if (_movers.Count > 0) PollMoves();
+        Mover.Poll();
         _limit.Poll(now);
         if (_emptyAt != Instant.Never && (now.Micros >= _emptyAt || _closing) && IsQuiet) BeginEmptyBatch();
         SubmitNext();

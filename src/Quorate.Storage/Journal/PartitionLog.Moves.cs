@@ -24,7 +24,7 @@ internal sealed partial class PartitionLog
     {
         if (upTo != _movesUpTo) _movesFrom = Map.First;
         (_movesUpTo, _movesSlowly) = (upTo, slowly);
-        if (!ContinueMove()) _journal.MoveLater(this);
+        if (!ContinueMove()) _journal.Mover.ResumeLater(this);
     }
 
     internal bool IsMoving => _movesUpTo != 0;
@@ -46,7 +46,7 @@ internal sealed partial class PartitionLog
         {
             _movesFrom = i;
             if (!Moves(_positions[i])) continue;
-            if (_movesSlowly && !_journal.MayMove(EntryRecord.BytesOf(PayloadBytesOf(i, staged: false)))) return false;
+            if (_movesSlowly && !_journal.Mover.TryCharge(EntryRecord.BytesOf(PayloadBytesOf(i, staged: false)))) return false;
             var read = (_moving ?? (IEntrySource)this).Read(i, out var entry);
             if (read == EntryRead.Later)
             {
