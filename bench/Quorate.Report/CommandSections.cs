@@ -8,7 +8,7 @@ internal static class CommandSections
 {
     public static async Task ClientAsync(Run run)
     {
-        string json = await RunAsync(run, "Session reads and follows", $"client --dev --seconds {run.Size(3, 0.2)} --json",
+        string json = await RunAsync(run, "Session reads and follows", $"client --dev --seconds {run.Size(5, 0.2)} --json",
             "The load has 30 typed clients with 16 callers each. The command's other results repeat earlier tables, and are omitted.");
         var results = JsonSerializer.Deserialize<Dictionary<string, double>>(json)!;
         run.Page.Table("measurement", "result");
@@ -43,7 +43,7 @@ internal static class CommandSections
     }
 
     public static Task BackupAsync(Run run) => TableAsync(run, "Backup and restore",
-        run.Size("backup --entries 1000000 --partitions 8 --seconds 5", "backup --entries 2000 --partitions 1 --seconds 2"), """
+        run.Size("backup --entries 1000000 --partitions 8 --seconds 15", "backup --entries 2000 --partitions 1 --seconds 2"), """
         The command fills a map with entries of 100 random bytes. It takes a backup while 64 callers write as fast as they can, four of
         them in transactions, and then restores the file. The restore holds the root and one other partition in memory. Its time does
         not include the wait for old sessions.

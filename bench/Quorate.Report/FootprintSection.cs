@@ -9,6 +9,7 @@ namespace Quorate.Report;
 internal sealed class FootprintSection(Run run, Cluster[] clusters)
 {
     private int Nodes => run.Size(1_000_000, 5000);
+    private int SettleSeconds => run.Size(270, 0);
 
     public static async Task MeasureAsync(Run run)
     {
@@ -19,7 +20,7 @@ internal sealed class FootprintSection(Run run, Cluster[] clusters)
         run.Page.Section("Footprint and stalls", $"""
             Each cluster has a group of one partition. After the idle measurement, it receives {section.Nodes:N0} znodes of 100 bytes.
             The ranges of CPU, memory and disk use are over the three members. A restart lasts from starting a killed follower until it
-            acknowledges a write.
+            acknowledges a write. Idle CPU use is measured after {section.SettleSeconds} s, because a new process also compiles code.
             """);
         run.Page.Table("measurement", "this build", "a2f511f", "ratio");
         await section.IdleAsync();
@@ -30,7 +31,7 @@ internal sealed class FootprintSection(Run run, Cluster[] clusters)
     private async Task IdleAsync()
     {
         foreach (var cluster in clusters) await Systems.CreateGroupAsync(run, cluster, "idle", 1);
-        await run.DelayAsync(run.Size(75, 0)); // code that runs once per second is recompiled after 30 and after 60 calls
+        await run.DelayAsync(SettleSeconds);
         Row("idle member, % of one core", await Task.WhenAll(clusters.Select(async cluster =>
         {
             double[] before = cluster.Each(static process => process.TotalProcessorTime.TotalSeconds);

@@ -15,7 +15,7 @@ internal static class RecorderSection
             foreach (var cluster in clusters)
             {
                 load.Prepare(run, cluster);
-                await load.MeasureAsync(run, cluster, (load == Workload.Writes ? 8 : 2) * run.Seconds);
+                await load.MeasureAsync(run, cluster, run.Size(load == Workload.Writes ? 25 : 5, 0.2));
             }
             var rates = await run.AlternateAsync(clusters, async cluster => (await load.MeasureAsync(run, cluster)).OpsPerS);
             run.Page.Row(title + " of 100 bytes per second", Page.Spread(rates[0]), Page.Spread(rates[1]), Page.Ratio(rates[1], rates[0]));

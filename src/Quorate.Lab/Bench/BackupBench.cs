@@ -61,15 +61,15 @@ internal sealed class BackupBench(LocalBenchCluster members, int entries, int pa
 
     private async Task MeasureBackupAsync(string file, TimeSpan duration, CancellationToken cancelled)
     {
-        await Task.Delay(duration, cancelled);
+        await SampleMembersAsync(Task.Delay(duration, cancelled));
         _timeline = new WriteTimeline();
-        await Task.Delay(duration, cancelled);
+        long peak = await SampleMembersAsync(Task.Delay(duration, cancelled));
         var before = _timeline.Summarize();
         Show("before the backup: median writes", before.Median, "/s");
-        ShowLoad(before.Worst / before.Median, before.Longest, LargestMember());
+        ShowLoad(before.Worst / before.Median, before.Longest, peak);
         _timeline = new WriteTimeline();
         var oneSecond = Task.Delay(TimeSpan.FromSeconds(1.1), cancelled);
-        long peak = await RunCommandAsync(["backup", file, "--servers", string.Join(',', members.Servers)], cancelled);
+        peak = await SampleMembersAsync(RunCommandAsync(["backup", file, "--servers", string.Join(',', members.Servers)], cancelled));
         await oneSecond;
         var during = _timeline.Summarize();
         await Task.Delay(TimeSpan.FromSeconds(1), cancelled); // for the latency of the writes that were in progress
@@ -91,8 +91,8 @@ internal sealed class BackupBench(LocalBenchCluster members, int entries, int pa
         }
     }
 
-    /// <summary>Runs this program, and shows its time and memory. Returns the most memory that a member had meanwhile.</summary>
-    private async Task<long> RunCommandAsync(string[] arguments, CancellationToken cancelled)
+    /// <summary>Runs this program, and shows its time and memory.</summary>
+    private async Task RunCommandAsync(string[] arguments, CancellationToken cancelled)
     {
         var clock = Stopwatch.StartNew();
         var start = new ProcessStartInfo(Environment.ProcessPath!, arguments);
@@ -100,18 +100,25 @@ internal sealed class BackupBench(LocalBenchCluster members, int entries, int pa
         using var process = Process.Start(start)!;
         using var stopping = cancelled.Register(process.Kill);
         var output = Task.WhenAll(process.StandardError.ReadToEndAsync(cancelled), process.StandardOutput.ReadToEndAsync(cancelled));
-        long own = 0, member = 0;
-        for (; !process.HasExited; await Task.Delay(100, CancellationToken.None))
-            (own, member) = (Math.Max(own, MemoryOf(process)), Math.Max(member, LargestMember()));
+        long own = await SamplePeakAsync(process.WaitForExitAsync(CancellationToken.None), () => MemoryOf(process));
         string errors = (await output)[0];
         cancelled.ThrowIfCancellationRequested();
         if (process.ExitCode != 0) throw new CommandException($"`quorate {arguments[0]}` failed: {errors.ReplaceLineEndings(" ")}", 1);
         Show(arguments[0], clock.Elapsed.TotalSeconds, "s");
         Show("    peak memory of the command", own / Mebibyte, "MiB");
-        return member;
     }
 
-    private long LargestMember() => Enumerable.Range(0, members.Servers.Count).Max(i => MemoryOf(members.ProcessOf(i)));
+    /// <summary>Returns the peak memory of the largest member. Sampling slows the writers, so every phase must include it.</summary>
+    private Task<long> SampleMembersAsync(Task phase) =>
+        SamplePeakAsync(phase, () => Enumerable.Range(0, members.Servers.Count).Max(i => MemoryOf(members.ProcessOf(i))));
+
+    private static async Task<long> SamplePeakAsync(Task phase, Func<long> sample)
+    {
+        long peak = 0;
+        for (; !phase.IsCompleted; await Task.Delay(100)) peak = Math.Max(peak, sample());
+        await phase;
+        return peak;
+    }
 
     private static long MemoryOf(Process process)
     {
