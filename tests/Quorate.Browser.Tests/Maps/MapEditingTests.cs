@@ -189,7 +189,7 @@ public sealed class MapEditingTests(MapCluster cluster)
 
     private static async Task InterceptSaveAsync(ConsoleTab tab, Func<IRoute, Task> handle)
     {
-        await tab.Page.RouteAsync(url => url.Contains("/api/maps/", StringComparison.Ordinal), handle, new() { Times = 1 });
+        await tab.InterceptOnceAsync("/api/maps/", handle);
         await tab.Button("Save").ClickAsync();
     }
 }

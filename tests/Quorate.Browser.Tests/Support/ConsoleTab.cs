@@ -60,6 +60,18 @@ internal sealed class ConsoleTab : IAsyncDisposable
     /// <summary>Clicks a button of the topmost dialog.</summary>
     public Task ChooseAsync(string name) => Dialog.GetByRole(AriaRole.Button, new() { Name = name, Exact = true }).ClickAsync();
 
+    /// <summary>Handles the next request whose URL contains the specified string.</summary>
+    /// <remarks>
+    /// Do not use Playwright's Times option or remove a route. Removing the last route turns interception off in the background. A request
+    /// at that moment can hang (microsoft/playwright#41802), and a route that is added at that moment can be bypassed.
+    /// </remarks>
+    public Task InterceptOnceAsync(string urlPart, Func<IRoute, Task> handle)
+    {
+        int requests = 0;
+        return Page.RouteAsync(url => url.Contains(urlPart, StringComparison.Ordinal),
+            route => Interlocked.Increment(ref requests) == 1 ? handle(route) : route.FallbackAsync());
+    }
+
     /// <summary>
     /// Checks accessibility in both themes, and that the page fits a phone. If QUORATE_SCREENSHOTS names a folder, saves screenshots there.
     /// </summary>

@@ -55,14 +55,14 @@ public sealed class ZnodeViewTests(ZnodeMember member) : IClassFixture<ZnodeMemb
         member.Create("/counted/child");
         await using var tab = await OpenAsync("/counted");
         await Expect(tab.Field("Value")).ToHaveValueAsync("shown");
-        await tab.Page.RouteAsync(static url => url.Contains("/subtree", StringComparison.Ordinal), route =>
+        await tab.InterceptOnceAsync("/subtree", route =>
         {
             member.Delete("/counted/child");
             member.Delete("/counted");
             member.Create("/counted", "unseen");
             member.Create("/counted/child");
             return route.ContinueAsync();
-        }, new() { Times = 1 });
+        });
         await tab.Button("Delete").ClickAsync();
         await tab.ChooseAsync("Delete 2 znodes");
         await Expect(tab.Dialog).ToContainTextAsync("Another client has changed /counted");
