@@ -15,10 +15,11 @@ internal sealed class RecoveryHoldBack(SessionContext context, MemberStreams str
         if (Mutants.On(Mutant.NewClusterLetsInAtOnce)) return true;
 #endif
         if (context.Table.HoldBack is not { } holdBack) return true;
-        if (_logged) return false;
+        long seconds = (Duration(holdBack) - _waitedWithoutLeader) / 1_000_000;
+        if (_logged || seconds <= 0) return false;
         _logged = true;
         context.Log.Log(LogEvent.NotServing, 2, $"the cluster was restored or recovered: clients are refused for " +
-            $"{Duration(holdBack) / 1_000_000} s, until every lock that the lost members may have granted has timed out");
+            $"{seconds} s, until every lock that the lost members may have granted has timed out");
         return false;
     }
 

@@ -33,6 +33,8 @@ public sealed class RestoredIdsTests
         var root = await ServingSinceAsync(member, "info  serving clients");
         foreach (string group in s_groups[1..])
             Assert.True(await ServingSinceAsync(member, $"group {group},") - root < TimeSpan.FromSeconds(10), member.Words());
+        Assert.Matches(@"clients are refused for 1\d s", member.Child!.OutText + member.Child.ErrText);
+        Assert.DoesNotMatch(@"group backed,.*clients are refused for 1\d s", member.Child.OutText + member.Child.ErrText);
     }
 
     private static async Task<DateTimeOffset> ServingSinceAsync(QuorateMember member, string subject)
