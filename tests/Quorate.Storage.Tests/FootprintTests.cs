@@ -121,6 +121,23 @@ public class FootprintTests
     }
 
     [Fact]
+    public void The_advice_for_a_segment_that_is_too_small_suffices_for_all_partitions()
+    {
+        const int EntryBytes = 8 * 1024;
+        int smallest = (int)StorageOptions.MinSegmentBytes(EntryBytes);
+        Assert.Contains("increase it by 1 MiB", Assert.Throws<StorageRefusal>(() => AddAll(smallest)).Message, StringComparison.Ordinal);
+        Assert.Equal(257, AddAll(smallest + 1024 * 1024));
+
+        static int AddAll(int segmentBytes)
+        {
+            using var g = new Ground(StorageLevel.Disk, simulated: true, segmentBytes: segmentBytes, maxEntryBytes: EntryBytes);
+            var journal = g.Open().Journal;
+            for (int partition = 1; partition <= 256; partition++) journal.Partition(partition);
+            return journal.Partitions.Count;
+        }
+    }
+
+    [Fact]
     public void An_idle_partition_does_not_keep_the_segments_of_a_burst()
     {
         using var g = new Ground(StorageLevel.Disk, simulated: true, segmentBytes: 256 * 1024);

@@ -111,7 +111,7 @@ internal sealed partial class Journal
         if (MinSegmentBytes(_options.MaxEntryBytes, _partitions.Count + 1) > _options.SegmentBytes)
             throw new StorageRefusal($"partition {number} cannot be added: with {_partitions.Count + 1} partitions, a segment must "
                 + $"have at least {MinSegmentBytes(_options.MaxEntryBytes, _partitions.Count + 1)} bytes, "
-                + $"but SegmentBytes is {_options.SegmentBytes}");
+                + $"but segmentBytes is {_options.SegmentBytes}; increase it by 1 MiB, and restart the member");
         var log = new PartitionLog(this, number);
         _partitions.Insert(at, log);
         return log;
