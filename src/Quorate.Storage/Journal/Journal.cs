@@ -109,9 +109,9 @@ internal sealed partial class Journal
         while (at < _partitions.Count && _partitions[at].Number < number) at++;
         if (at < _partitions.Count && _partitions[at].Number == number) return _partitions[at];
         if (MinSegmentBytes(_options.MaxEntryBytes, _partitions.Count + 1) > _options.SegmentBytes)
-            throw new StorageRefusal($"partition {number} cannot be added: with {_partitions.Count + 1} partitions, a segment must "
-                + $"have at least {MinSegmentBytes(_options.MaxEntryBytes, _partitions.Count + 1)} bytes, "
-                + $"but segmentBytes is {_options.SegmentBytes}; increase it by 1 MiB, and restart the member");
+            throw new StorageRefusal($"partition {number} cannot be added: "
+                + $"segmentBytes ({_options.SegmentBytes}) is too small for more partitions; "
+                + "increase it by 1 MiB, and restart the member");
         var log = new PartitionLog(this, number);
         _partitions.Insert(at, log);
         return log;
